@@ -67,7 +67,7 @@ export type {
 } from "./endpoint/endpoint-types.js";
 export type { Resumed } from "./history/log/replay.js";
 export type { HistoryPage } from "./history/node-history.js";
-export type { HandoverMark, HistoryListener, HistoryStore, KeptMessage } from "./history/store.js";
+export type { HistoryListener, HistoryStore, KeptMessage } from "./history/store.js";
 export type { ApiAction } from "./http-api/caller.js";
 export type { ApiKey } from "./http-api/keys.js";
 export type { PublicApiOptions } from "./http-api/public-api.js";

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { removeSharedFolders } from "./support/shared-folder.js";
 
 /** CPU time and memory of a process. */
 export interface Usage {
@@ -18,6 +19,8 @@ export function pinned(
   const isPinned = core !== undefined && existsSync("/usr/bin/taskset");
   return isPinned ? ["/usr/bin/taskset", "-c", String(core), ...command] : command;
 }
+
+process.once("exit", removeSharedFolders);
 
 /** How long a process may take to exit. */
 const STOP_MS = 2_000;

@@ -14,12 +14,14 @@ export interface PubSubHost {
   readonly logger: Logger;
   /** Distinguishes a busy node from a crashed one. Undefined: this node has no health port. */
   readonly health?: HealthPort | undefined;
+  /** @internal Whether a channel of this node keeps events. See `forLastRelease.historyFrame`. */
+  readonly hasHistory?: boolean;
   /**
    * Delivers a message from another node. MUST be called for subscribed topics only, but a message in transit
    * during `unsubscribe` MAY still be delivered. MUST NOT be called for messages that this node published. The
-   * receiver may keep the bytes.
+   * receiver may keep the bytes. `isCopy` tells whether the message comes from `publishCopy`.
    */
-  deliver(topic: string, data: Uint8Array): void;
+  deliver(topic: string, data: Uint8Array, isCopy?: () => boolean): void;
   /** Reports a change of the reachable nodes or of the engine's health. */
   changed(event: PubSubEvent): void;
 }
@@ -66,10 +68,20 @@ export interface PubSubAdapter {
    */
   publish(topic: string, data: Uint8Array): void;
   /**
-   * Creates the store of topics with history. Called once after `start`. The store is stopped before the engine. Undefined: the
-   * engine has none. May reject with a `SimurghError`.
+   * Like `publish`, for a message that is in the history. It MUST reach the nodes for which `needsIt` is true, and MAY reach others. Without
+   * this method, the old nodes miss these messages during a deploy that adds history.
    */
-  history?(listener: HistoryListener, limits?: Partial<HistoryLimits>): HistoryStore | Promise<HistoryStore>;
+  publishCopy?(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void;
+  /**
+   * The history that the engine's server keeps, or undefined if it keeps none. Called once after `start`, unless the store has one on a
+   * server. It is stopped before the engine. May reject with a `SimurghError`.
+   */
+  history?(
+    listener: HistoryListener,
+    limits?: Partial<HistoryLimits>,
+  ): HistoryStore | Promise<HistoryStore | undefined>;
+  /** @internal Whether a node can replicate the history itself. Undefined if the engine cannot tell. See `forLastRelease`. */
+  replicates?(node: string): boolean | undefined;
   /** Names of the other reachable nodes. Empty if the engine does not know them. */
   nodes(): readonly string[];
   /**

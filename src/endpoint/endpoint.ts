@@ -16,11 +16,10 @@ import { sizingPolicy } from "../cluster/fleet-metrics.js";
 import type { HealthPort } from "../cluster/health.js";
 import { logKeyConflicts, mayRefuseTokens } from "../cluster/key-conflict.js";
 import { NodeStatuses, type OwnStatus } from "../cluster/node-statuses.js";
-import { nodesWithoutStore } from "../cluster/nodes-without-store.js";
 import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
 import { Rebalancer } from "../cluster/rebalancer.js";
 import { RestingClock } from "../cluster/resting-clock.js";
-import { createHistory } from "../history/create-history.js";
+import { createHistory, keptEventsHash } from "../history/create-history.js";
 import type { NodeHistory } from "../history/node-history.js";
 import { createGuards, type NodeGuards } from "../limits/node-guards.js";
 import { Counters } from "../metrics/counters.js";
@@ -65,13 +64,11 @@ import type { ClusterIdentity } from "../system/cluster-id.js";
 import { LongPoll, type LongPollParts } from "../transports/long-poll/long-poll.js";
 import { PollRouter } from "../transports/long-poll/poll-router.js";
 import { reportCollisions } from "./event-collisions.js";
-import { claimCheck, claimLook, openStores, type StoreWait } from "./open-stores.js";
+import { HistoryNode } from "./history-node.js";
+import { claimLook, openStores, type StoreWait } from "./open-stores.js";
 import { NodeOutbox } from "./outbox-node.js";
 import type { OutboxRelay } from "./outbox-relay.js";
 import { StoredRevocations } from "./stored-revocations.js";
-
-/** How long a start waits for the history: longer than it takes to give up a silent node, which delays it. */
-const HISTORY_START_MS = 15_000;
 
 export type EndpointState = "idle" | "starting" | "ready" | "draining" | "stopped";
 
@@ -183,6 +180,7 @@ export class EndpointCore {
   readonly sustainedLoad = new SustainedLoad();
   readonly #readyNeedsEngine: boolean;
   readonly nodeOutbox: NodeOutbox | undefined;
+  readonly #historyNode: HistoryNode | undefined;
   readonly #messagesKept: number;
   readonly #cancels: Cancel[] = [];
   #state: EndpointState = "idle";
@@ -230,14 +228,7 @@ export class EndpointCore {
     );
 
     const sockets = Object.values(options.sockets).map((given) => ("socket" in given ? given.socket : given));
-    const hasOtherRooms = (node: string) => this.rooms?.served?.host.peers.hasOtherStore(node) === true;
-    const storelessNodes = () => this.statuses && nodesWithoutStore(pubsub, this.statuses, hasOtherRooms);
-    pubsub.history = createHistory(
-      () => this.mounts,
-      sockets,
-      { ...context, store: (outbox ?? options).store, storelessNodes },
-      historyLimits,
-    );
+    pubsub.history = createHistory(() => this.mounts, sockets, context, historyLimits);
 
     // Deadlines that nodes share, such as the expiry of a token, use the time of the cluster.
     const clusterClock = new ClusterClock(clock);
@@ -272,14 +263,28 @@ export class EndpointCore {
     this.rooms = rooms;
     pubsub.followRoom = rooms && ((topic) => rooms.follow(topic));
 
+    const historyNode =
+      pubsub.history &&
+      new HistoryNode(pubsub.history, {
+        ...context,
+        limits: historyLimits,
+        keeps: keptEventsHash(sockets),
+        adapter: (outbox ?? options).adapter,
+        store,
+        rooms,
+        claim,
+        outbox,
+        onFenced: () => this.#moveClients("no common store"),
+      });
+    this.#historyNode = historyNode;
+
     // The history comes last, so that a node of another cluster touches nothing.
-    const checksClaim =
-      rooms ?? (pubsub.history && store?.history && claim && claimCheck(store, claim, context));
     const storeUsers = () => {
       // A node that accepts tokens checks the claim when it reads the revocations. The default folder has none.
       const mayLook = store && claim && !this.#acceptsTokens && options.claimsStore !== false;
-      const first = checksClaim ?? (mayLook ? claimLook(store, claim, context) : undefined);
-      return [outbox, first, pubsub.history].filter((user) => user !== undefined);
+      const looks = mayLook && historyNode?.opensEarly !== true;
+      const first = rooms ?? (looks ? claimLook(store, claim, context) : undefined);
+      return [outbox, first, historyNode].filter((user) => user !== undefined);
     };
     const isStarting = () => this.#state === "starting";
     // Not the throttled logger, because each reason is logged once.
@@ -345,7 +350,7 @@ export class EndpointCore {
           this.sustainedLoad.record(this.statuses?.all() ?? []);
           return { ...this.#measure(fleet.processLoad), ...madeUpKey() };
         },
-        storesHistory: () => pubsub.history?.isInStore === true,
+        history: () => historyNode?.status,
       });
     this.#rebalancer = new Rebalancer({
       ...context,
@@ -444,9 +449,9 @@ export class EndpointCore {
     return this.statuses === undefined || !mayRefuseTokens(this.statuses);
   }
 
-  /** Whether the node is fenced off from the cluster's rooms or from its outbox, or still waits for the stored revocations. */
+  /** Whether the node is fenced off from the cluster's rooms, history or outbox, or still waits for the stored revocations. */
   get #lacksStore(): boolean {
-    const isFenced = this.rooms?.served?.isFenced === true || this.outbox?.isRefused === true;
+    const isFenced = this.rooms?.served?.isFenced || this.pubsub.history?.isFenced || this.outbox?.isRefused;
     return isFenced || (this.#acceptsTokens && !this.auth.admitsTokens());
   }
 
@@ -480,14 +485,14 @@ export class EndpointCore {
 
       // All that follows uses the engine.
       await this.pubsub.start(health);
-      await this.pubsub.history?.start();
+      await this.#historyNode?.start(this.statuses);
       await this.rooms?.start();
       if (this.longPolls.length > 0) await this.#polls.start();
       await Promise.all([...this.presences.values()].map((node) => node.start()));
 
       if (this.#acceptsTokens) await this.auth.start();
       await this.statuses?.subscribe();
-      await this.#waitForHistory();
+      await this.#historyNode?.meetOthers(() => this.#state === "starting");
 
       // Last, because it broadcasts at once.
       if (this.#state === "starting")
@@ -517,19 +522,6 @@ export class EndpointCore {
   }
 
   readonly #isPrimary = (): boolean => this.rooms?.served?.host.clusterLease.isPrimary ?? true;
-
-  /** Whoever sees this node ready may rely on it, and stop another one. So the history must have its copies here by then. */
-  async #waitForHistory(): Promise<void> {
-    const isWaiting = () => this.#state === "starting" && this.pubsub.history?.isReady === false;
-    await pauseWhile(this.clock, HISTORY_START_MS, isWaiting);
-
-    if (isWaiting()) {
-      this.logger.warn("ready before the history has joined the cluster", {
-        seconds: HISTORY_START_MS / 1_000,
-        fix: "check that every node reaches every other one: until then, a failure can lose kept messages",
-      });
-    }
-  }
 
   #wrongState(call: string): SimurghError {
     return new SimurghError("endpoint_state", `${call} failed: the endpoint is ${this.#state}`);
@@ -578,9 +570,13 @@ export class EndpointCore {
   /** Moves what a stop would move: the last clients and the tasks. The application can still broadcast, and call actions. */
   protected leave(): void {
     this.#isLeaving = true;
-    for (const session of this.#connections()) session.close(closeCodes.draining, "stopped");
+    this.#moveClients("stopped");
     // Without another node, a request may wait for a task that only this one can run.
     if (this.rooms?.served?.hasSuccessor) this.rooms.served.handOverTasks();
+  }
+
+  #moveClients(reason: string): void {
+    for (const session of this.#connections()) session.close(closeCodes.draining, reason);
   }
 
   behind(balancer: FrontBalancer): void {
@@ -605,7 +601,7 @@ export class EndpointCore {
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#draining?.cancel();
 
-    for (const session of this.#connections()) session.close(closeCodes.draining, "stopped");
+    this.#moveClients("stopped");
     this.guards.handshakes.stop();
     const authStopped = this.auth.stop();
 
@@ -618,7 +614,7 @@ export class EndpointCore {
 
     // The outbox needs the history, and all of these need the engine.
     await this.nodeOutbox?.stop();
-    await this.pubsub.history?.stop();
+    await this.#historyNode?.stop();
     this.statuses?.stop();
     this.#polls.stop();
     for (const node of this.presences.values()) node.stop();

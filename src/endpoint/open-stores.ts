@@ -38,19 +38,20 @@ interface StoreContext {
   isStarting(): boolean;
 }
 
-/** For a node that has history but no rooms. The claim is a record among the rooms, which it opens only for that. */
-export function claimCheck(
+/** For a node that has history but no rooms. Joins the claim, which is a record among the rooms, and resolves with their identity. */
+export async function identifyStore(
   store: Store,
-  claim: StoreClaim,
+  claim: StoreClaim | undefined,
   { clock, logger }: Pick<StoreContext, "clock" | "logger">,
-): StoreUser {
-  return {
-    async openStore() {
-      const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
-      await claim.join(withTimeouts(rooms, clock, CLAIM_REQUEST_MS)).finally(() => rooms.close());
-    },
-    async closeStore() {},
-  };
+): Promise<string> {
+  const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
+
+  try {
+    await claim?.join(withTimeouts(rooms, clock, CLAIM_REQUEST_MS));
+    return rooms.identity;
+  } finally {
+    await rooms.close();
+  }
 }
 
 /** For a node that needs its store only once it revokes a token, such as a worker. Only another cluster's claim stops its start. */

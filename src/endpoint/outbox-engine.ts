@@ -1,6 +1,4 @@
 import type { PubSubAdapter, PubSubEvent, PubSubHost } from "../cluster/pubsub-adapter.js";
-import type { HistoryListener } from "../history/store.js";
-import type { HistoryLimits } from "../options/history-limits.js";
 import { plainMessageOf } from "../shared/errors.js";
 
 /** After this time on a connection, a node has heard all others. */
@@ -72,13 +70,15 @@ export class OutboxEngine implements PubSubAdapter {
   }
 
   publish(topic: string, data: Uint8Array): void {
-    const isAlone = this.#hasHeardAll && this.#others.size === 0;
-    if (!isAlone) this.#current.publish(topic, data);
+    if (!this.#isAlone) this.#current.publish(topic, data);
   }
 
-  history(listener: HistoryListener, limits?: Partial<HistoryLimits>) {
-    if (this.#current.history === undefined) throw new Error(`the engine ${this.engine} keeps no history`);
-    return this.#current.history(listener, limits);
+  publishCopy(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void {
+    if (!this.#isAlone) this.#current.publishCopy?.(topic, data, needsIt);
+  }
+
+  get #isAlone(): boolean {
+    return this.#hasHeardAll && this.#others.size === 0;
   }
 
   nodes(): readonly string[] {

@@ -35,7 +35,7 @@ interface Parts
 export function outboxHost(parts: Parts): OutboxHost {
   const { pubsub, clock, logger, messagesKept, peers, readerId, claimIds, mayClaim } = parts;
   /** Messages that the history has not confirmed yet. */
-  const unconfirmed = new Set<Promise<void>>();
+  const unconfirmed = new Set<Promise<unknown>>();
 
   function sendDirectly(message: OutboxMessage, payload: object, reach: Reach): void {
     const { topic, event } = message;

@@ -1,9 +1,8 @@
 import type { PubSub } from "../channels/delivery/pubsub.js";
 import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
 import type { NodeHistory } from "../history/node-history.js";
-import type { Store, StoreHistoryHost } from "../rooms/store.js";
+import type { Store } from "../rooms/store.js";
 import type { Clock } from "../shared/clock.js";
-import { plainMessageOf } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { randomText } from "../shared/random.js";
 import type { EndpointCoreOptions } from "./endpoint.js";
@@ -17,8 +16,6 @@ import type { OpenedOutbox, OutboxNode, OutboxRelay } from "./outbox-relay.js";
 export class NodeOutbox implements StoreUser {
   /** The engine that the node runs with. */
   readonly adapter: PubSubAdapter;
-  /** Where the node keeps its history. */
-  readonly store: Store | undefined;
   /** The node's name on that engine. */
   readonly nodeName: string;
   /** A test's endpoint must not hear other endpoints, or find the history of an earlier test. */
@@ -31,7 +28,7 @@ export class NodeOutbox implements StoreUser {
   #peers: OutboxPeers | undefined = undefined;
 
   constructor(relay: OutboxRelay, options: EndpointCoreOptions, clock: Clock, logger: Logger) {
-    const { adapter, store } = options;
+    const { adapter } = options;
     const claimIds = options.cluster?.claimIds ?? { own: undefined, known: [] };
     this.#relay = relay;
     this.#readerId = randomText(options.random, 8, "hex");
@@ -43,8 +40,11 @@ export class NodeOutbox implements StoreUser {
     this.#node = { nodeName: this.nodeName, clock, logger, claimIds };
     this.#engine = links ? new OutboxEngine(adapter) : undefined;
     this.adapter = this.#engine ?? adapter;
-    this.store =
-      links && store !== undefined && store.history === undefined ? this.#withHistory(store) : store;
+  }
+
+  /** The outbox's database, once it's open, if it links the nodes and can hold their history. */
+  get historyStore(): Store | undefined {
+    return this.#engine && this.#opened?.link?.store;
   }
 
   async openStore(): Promise<void> {
@@ -76,19 +76,6 @@ export class NodeOutbox implements StoreUser {
     await this.#relay.stop();
     peers?.stop();
     await this.closeStore();
-  }
-
-  #withHistory(store: Store): Store {
-    const history = async (host: StoreHistoryHost) => {
-      try {
-        return await this.#opened?.link?.store.history?.(host);
-      } catch (cause) {
-        // The engine then keeps it, as on a node without an outbox.
-        host.logger.warn("the outbox's database doesn't hold the history", { reason: plainMessageOf(cause) });
-        return undefined;
-      }
-    };
-    return { name: store.name, rooms: (host) => store.rooms(host), history };
   }
 }
 

@@ -8,28 +8,29 @@ import { type HistoryContext, NodeHistory } from "./node-history.js";
 export function createHistory(
   mounts: () => readonly SessionHost[],
   sockets: readonly SessionHost["socket"][],
-  context: Omit<HistoryContext, "limits" | "keptEventsHash" | "eventsOf" | "missed">,
+  context: Omit<HistoryContext, "limits" | "eventsOf" | "missed">,
   limits: HistoryLimits,
 ): NodeHistory | undefined {
   const routes = sockets.flatMap((socket) => socket.routes);
   if (routes.every(([, { callbacks }]) => callbacks.history === undefined)) return undefined;
 
-  // Nodes compare this hash, so all releases MUST compute it in the same way.
-  const eventsByPattern = routes.map(([pattern, { callbacks }]) => [
-    pattern,
-    [...(callbacks.history ?? [])].sort(),
-  ]);
-  const keptEventsHash = textHash(JSON.stringify(eventsByPattern.sort())).toString(36);
-
   return new NodeHistory({
     ...context,
     limits,
-    keptEventsHash,
     eventsOf: (topic) => keptEventsOf(mounts(), topic),
     missed: (topic, position) => {
       for (const { feeds } of mounts()) feeds.missed(topic, position);
     },
   });
+}
+
+/** Equal on nodes whose channels keep the same events. */
+export function keptEventsHash(sockets: readonly SessionHost["socket"][]): string {
+  const eventsByPattern = sockets
+    .flatMap((socket) => socket.routes)
+    .map(([pattern, { callbacks }]) => [pattern, [...(callbacks.history ?? [])].sort()]);
+
+  return textHash(JSON.stringify(eventsByPattern.sort())).toString(36);
 }
 
 /** Clients of several sockets can be in one topic, and the channel of any socket can keep its events. */

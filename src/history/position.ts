@@ -1,6 +1,6 @@
 /**
- * A place in the log of a topic. The epoch names the leader's term, or the server's epoch, in which the message got its offset. Two logs
- * that have the same epoch at the same offset are equal up to there.
+ * A place in the log of a topic. The store changes the epoch whenever it may have lost messages, so two logs that have the same epoch at
+ * the same offset are equal up to there.
  */
 export interface Position {
   readonly epoch: string;

@@ -9,24 +9,10 @@ export interface KeptMessage {
 
 /** What the runtime gives a history store. None of these functions may call the store. */
 export interface HistoryListener {
-  /** Equal on nodes whose channels keep the same events. */
-  readonly keeps?: string;
-  /** Whether a channel of this node keeps events of the topic. If so, this node opens it for each subscriber. */
-  keepsTopic?(topic: string): boolean;
-  /** True while this node keeps its history elsewhere, and opens no topic here. The engine can then follow its idle period. */
-  isUnused?(): boolean;
   /** A message for all subscribers of this node. Clients keep the newest position. */
   deliver(topic: string, message: KeptMessage, position: string): void;
   /** The subscribers of this node missed messages: they are told `recovered: false` before anything else. */
   missed(topic: string, position: string): void;
-}
-
-/** The migration flag: a flag in a store that all its nodes share. It says that no node keeps its history in the engine any more. */
-export interface HandoverMark {
-  isSet(): Promise<boolean>;
-  /** The flag MUST last for a day, unless it is cleared. Running nodes set it again before that. */
-  set(): Promise<void>;
-  clear(): Promise<void>;
 }
 
 /**
@@ -43,22 +29,15 @@ export interface HandoverMark {
 export interface HistoryStore {
   /** Memory of the messages on this node. */
   readonly bytes: number;
-  /**
-   * Whether the guarantee holds with this node. A starting endpoint waits for it, for a limited time, before it accepts clients.
-   * Undefined: it holds at once.
-   */
-  readonly isReady?: boolean;
-  /** For the history of a `Store`. Without the flag, each starting node listens for nodes without the store, usually for 1.25 s. */
-  readonly handoverMark?: HandoverMark;
   /** The topic has subscribers on this node. */
   open(topic: string): void;
   /** The last subscriber left. The messages stay for `ttlMs`. */
   close(topic: string): void;
   /**
-   * Broadcasts a message, also to this node. Resolves when it was delivered here, and is kept: by a server, or by another node too. Rejects
-   * with `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be retried with the same id.
+   * Broadcasts a message, also to this node. Resolves when it is stored, and was delivered here. SHOULD resolve with false if the topic had
+   * the id already. Rejects with `history_timeout` after 10 s: it may have been lost, or may still arrive. It can be retried with the same id.
    */
-  append(topic: string, message: KeptMessage): Promise<void>;
+  append(topic: string, message: KeptMessage): Promise<unknown>;
   /**
    * Resolves when the node has caught up, and has what a client with this position missed. With `""`, it SHOULD also have the messages
    * that other nodes have delivered by now, because a limit is measured from the latest one.
@@ -67,17 +46,12 @@ export interface HistoryStore {
   /** Without `since` nothing was missed. `since` may also be a number of latest messages, such as `-50`. */
   replay(topic: string, since?: string): Resumed;
   /**
-   * Whether this node knows a message with this id in an open topic. Without this method, a push can be broadcast twice if its client
-   * retries it while the history moves into a store.
-   */
-  has?(topic: string, id: string): boolean;
-  /**
    * Removes all messages of a topic, which need not be open. When it resolves, this node replays them no more. Other nodes follow within
    * about a second; a node that is frozen or cut off, within about a second after it has connected again. A client that resumes from
    * before an erased message is told `recovered: false`, and subscribers MAY be told so too. Rejects like `append`, and can be retried.
    * Only operators need it.
    */
   erase?(topic: string): Promise<void>;
-  /** Lets other nodes take over, within a bound, and frees everything. */
+  /** Waits for the appends that are under way, within a bound, and frees everything. */
   stop(): Promise<void>;
 }

@@ -11,8 +11,8 @@ export const forLastRelease = {
   capability: "phx_only",
   /** In a presence's changes. Without it, 0.7 sends every cursor to every node. */
   presenceChanges: { readsMoves: true },
-  /** In a node's view of the replicated history. Without it, a leader on 0.7 doesn't let the node wait for a topic's first log. */
-  historyView: { canWaitForLog: true },
+  /** On a mesh link, from a node with history. 0.7 ignores it, but without it may send that node a second copy of each stored message. */
+  historyFrame: '\0\0\0\x24{"topic":"","frame":{"kind":"keep"}}',
   /** In the reply to the first heartbeat. Without it, the client of 0.7 turns off rooms and cursors. */
   hello: { revision: 4 },
   /** In the request of `simurgh deploy`. Without it, `simurgh up` of 0.7 refuses a change of the secret. */

@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { BrokerEngine } from "../../src/adapters/broker/engine.js";
 import { resolveBrokerOptions } from "../../src/adapters/shared/broker-options.js";
 import { presence, socket } from "../../src/index.js";
@@ -30,29 +30,6 @@ describe("a node with idlePeriodMs", () => {
     await clock.advance(10 * idlePeriodMs, async () => {});
 
     expect([pings.mock.calls.length, driver.last.published.length]).toEqual([10, 30]);
-  });
-
-  test("rests while its history is unused, and tells the others before it begins to", async () => {
-    const { engine, driver, advance } = await startIdleNode();
-    const announcedPeriods = () =>
-      driver.last.published
-        .splice(0)
-        .map(({ data }) => JSON.parse(Buffer.from(data).toString()).idlePeriodMs);
-
-    let isUnused = false;
-    const history = await engine.history({ deliver() {}, missed() {}, isUnused: () => isUnused });
-    onTestFinished(() => history.stop());
-    announcedPeriods();
-    await advance(2_000);
-    expect(announcedPeriods()).toEqual([undefined, undefined]);
-
-    isUnused = true;
-    await advance(10_000);
-    expect(announcedPeriods()).toEqual([idlePeriodMs]);
-
-    isUnused = false;
-    await advance(1_000);
-    expect(announcedPeriods()).toEqual([undefined]);
   });
 
   test("removes an idle node after three of its periods", async () => {

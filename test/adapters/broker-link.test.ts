@@ -241,9 +241,8 @@ describe("a broker engine", () => {
     expect(deliveries).toEqual([{ topic: "a", text: "two" }]);
   });
 
-  it("ignores copies of kept messages, also when it moves to another server", async () => {
+  it("marks copies of kept messages, also when it moves to another server", async () => {
     const { driver, engine, deliveries, advance } = await start();
-    const store = await engine.history({ deliver: () => {}, missed: () => {} });
     await engine.subscribe("a");
     driver.last.leave();
     await turn();
@@ -251,8 +250,10 @@ describe("a broker engine", () => {
     driver.last.deliver("simurgh.t.a", Buffer.from("copy"), () => true);
     driver.last.deliver("simurgh.t.a", Buffer.from("other"), () => false);
     await advance(2_000);
-    expect(deliveries).toEqual([{ topic: "a", text: "other" }]);
-    await Promise.all([store.stop(), advance(3_000)]);
+    expect(deliveries).toEqual([
+      { topic: "a", text: "copy", isCopy: true },
+      { topic: "a", text: "other" },
+    ]);
   });
 
   it("sends queued messages before it stops, within stopTimeoutMs", async () => {

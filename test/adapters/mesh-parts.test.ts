@@ -203,5 +203,13 @@ it("the numbers of the frames stay the same, because nodes of two releases are l
   const { hello, proof, refuse, accept, heartbeat, interest, interestAck, leave, ...later } = kinds;
   expect([hello, proof, refuse, accept]).toEqual([1, 2, 3, 4]);
   expect([heartbeat, interest, interestAck, leave]).toEqual([16, 17, 18, 19]);
-  expect(later).toEqual({ history: 20, relayOpen: 21, relay: 22, moved: 23, peerUp: 24, message: 32 });
+  expect(later).toEqual({
+    history: 20,
+    relayOpen: 21,
+    relay: 22,
+    moved: 23,
+    peerUp: 24,
+    message: 32,
+    copy: 33,
+  });
 });

@@ -4,11 +4,12 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { connect } from "../../src/client-node.js";
 import { formatHostPort } from "../../src/cluster/node-address.js";
-import { channel, type EndpointOptions, mesh, socket } from "../../src/index.js";
+import { channel, type EndpointOptions, fileStore, mesh, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { collect, disconnect, phoenixVariants } from "../support/clients/phoenix-clients.js";
 import { testSecret } from "../support/engines/pubsub-engines.js";
 import { speedUpTime } from "../support/fast-time.js";
+import { newFolder } from "../support/history/file-history.js";
 import { Relay } from "../support/relay.js";
 import { deferred, until } from "../support/wait.js";
 
@@ -51,13 +52,14 @@ async function join(port: number, topic: string) {
 /** Two nodes whose only link passes through a relay. */
 async function startPair(socketsOfA: EndpointOptions["sockets"] = sockets) {
   const timing = { heartbeatPeriodMs: 100, heartbeatTimeoutMs: 400, backoffMaxMs: 200 };
+  const store = fileStore({ folder: newFolder() });
   const first = mesh({ secret: testSecret, timing });
-  const a = await start({ name: "a", sockets: socketsOfA, pubsub: first });
+  const a = await start({ name: "a", sockets: socketsOfA, pubsub: first, store });
   if (first.address === undefined) throw new Error("the mesh does not listen");
 
   const link = await Relay.start(formatHostPort(first.address));
   const second = mesh({ secret: testSecret, timing, peers: [link.address] });
-  const b = await start({ name: "b", sockets, pubsub: second });
+  const b = await start({ name: "b", sockets, pubsub: second, store });
 
   const untilPeers = (count: number) =>
     until(() => [a, b].every(({ endpoint }) => endpoint.nodes().length === count), `${count} peers`);
@@ -172,8 +174,7 @@ describe("with history", () => {
     expect(said.slice(0, 2)).toEqual([{ text: "missed" }, { text: "missed" }]);
   });
 
-  it("the sides of a split continue alone, and all clients are warned when it ends", async () => {
-    speedUpTime(4);
+  it("both sides of a split get all messages, in one order", async () => {
     const { a, b, link } = await startPair();
     const [ann, ben] = [await join(a.port, "kept:1"), await join(b.port, "kept:1")];
     await ann.say("before");
@@ -181,14 +182,9 @@ describe("with history", () => {
 
     link.silence();
     await Promise.all([ann.say("on a"), ben.say("on b")]);
-    await Promise.all([ann.untilSeen("on a"), ben.untilSeen("on b")]);
-    expect([ann.seen, ben.seen]).toEqual([
-      ["before", "on a"],
-      ["before", "on b"],
-    ]);
-
-    link.heal();
-    await Promise.all([ann.untilSeen("warned"), ben.untilSeen("warned")]);
+    await until(() => ann.seen.length + ben.seen.length === 6, "all messages arrive");
+    expect(ann.seen).toEqual(ben.seen);
+    expect(ann.seen).not.toContain("warned");
   });
 
   it("the events of a node whose channel has no history yet are delivered, but not kept", async () => {
@@ -201,21 +197,5 @@ describe("with history", () => {
 
     const { messages } = await b.endpoint.history("kept:1");
     expect(messages.map(({ payload }) => payload)).toEqual([{ text: "on the new node" }]);
-  });
-
-  it("an endpoint.broadcast is lost without a warning if its node fails before another one has it", async () => {
-    speedUpTime(4);
-    const { a, b, link } = await startPair();
-    const ben = await join(b.port, "kept:1");
-    a.endpoint.broadcast("kept:1", "said", { text: "before" });
-    await ben.untilSeen("before");
-
-    // For the other node, a link that never returns is a failed node.
-    link.silence();
-    a.endpoint.broadcast("kept:1", "said", { text: "lost" });
-    await ben.say("after");
-
-    await ben.untilSeen("after");
-    expect(ben.seen).toEqual(["before", "after"]);
   });
 });

@@ -48,17 +48,19 @@ describe.skipIf(programs.some(({ missing }) => missing)).concurrent("the checker
     const { code, output } = await check(line);
 
     expect(output).toContain("2 of 2 seeds held");
-    expect(output).toContain("with mesh;");
-    expect(output).toContain("with nats;");
+    expect(output).toContain("with mesh and store postgres;");
+    expect(output).toContain("with nats and store nats;");
     expect(code).toBe(0);
   });
 
-  test("finds no loss and no warning on Redis when all nodes are killed", async () => {
-    const line = "--seeds 1 --engine redis --workload chat --nodes 2 --faults kill-all";
-    const { output } = await check(line);
+  test.each(["--engine mesh --store files", ...releaseVariants("--engine redis")])(
+    "finds no loss and no warning with %s when all nodes are killed",
+    async (place) => {
+      const { output } = await check(`--seeds 1 ${place} --workload chat --nodes 2 --faults kill-all`);
 
-    expect(output).toContain("1 of 1 seeds held");
-  });
+      expect(output).toContain("1 of 1 seeds held");
+    },
+  );
 
   test("finds no broken promise of rooms when a node and the store are killed, and a clock jumps", async () => {
     const line =

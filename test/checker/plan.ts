@@ -161,17 +161,27 @@ function chooseEngine(seed: number): Setup {
   return alternatingEngines[seed % alternatingEngines.length] ?? mesh;
 }
 
-function chooseStore(seed: number, engine: Setup, workload: Workload): Setup | undefined {
+function chooseStore(
+  seed: number,
+  engine: Setup,
+  workload: Workload,
+  { deployFrom }: Choices,
+): Setup | undefined {
   if (engine === postgresEngine) return postgresStore;
+  if (engine === redis && !workload.needsStore) return undefined;
 
-  return workload.needsStore ? stores[seed % stores.length] : undefined;
+  // The last release keeps no history in files, so its nodes can't share one with these.
+  const usable = stores.filter(
+    ({ isServerless }) => !isServerless || deployFrom === undefined || engine === redis,
+  );
+  return usable[seed % usable.length];
 }
 
 /** Each choice has its own random numbers, so that fixing one does not change the others. */
 export function planOf(seed: number, choices: Choices): Plan {
   const engine = choices.engine ?? chooseEngine(seed);
   const workload = choices.workload ?? pickFrom(workloads, new Prng(seed, "workload"));
-  const store = choices.store ?? chooseStore(seed, engine, workload);
+  const store = choices.store ?? chooseStore(seed, engine, workload, choices);
   const setups = [engine, ...workload.setups, ...(store === undefined ? [] : [store])];
   const chosenFaults = withRequiredFault(chooseFaults(seed, engine, workload, setups, choices), workload);
   const nodesOfFault = chosenFaults.find(({ nodes }) => nodes !== undefined)?.nodes;

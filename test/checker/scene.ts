@@ -44,8 +44,6 @@ export interface Setup {
 export interface Service {
   /** The address for programs other than the nodes. */
   readonly url?: string;
-  /** Whether kept messages survive the failure of all nodes. */
-  readonly storesHistory?: boolean;
   /** What a node loads to use the service. `peers` are the names of the other nodes. */
   partsFor(node: string, peers: readonly string[]): Promise<NodeParts>;
   /** Stops the server, and starts it again after `downMs`. */

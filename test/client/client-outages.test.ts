@@ -2,18 +2,11 @@
 
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
-import {
-  type AnyChannel,
-  channel,
-  type HistoryStore,
-  local,
-  type PubSubAdapter,
-  SimurghError,
-  socket,
-} from "../../src/index.js";
+import { type AnyChannel, channel, SimurghError, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { tappedClient } from "../support/clients/tapped-client.js";
 import { speedUpTime } from "../support/fast-time.js";
+import { storeWithAppend } from "../support/history/faulty-history.js";
 import { lasting } from "../support/lasting.js";
 import { slowTest } from "../support/rounds.js";
 import { unreliableStore } from "../support/stores/unreliable-store.js";
@@ -179,19 +172,10 @@ describe("the pushes of a client in a topic with history", () => {
       },
     };
 
-    const engine = local();
-    const createHistory = engine.history?.bind(engine);
-    const pubsub: PubSubAdapter = Object.assign(engine, {
-      async history(...args: Parameters<NonNullable<PubSubAdapter["history"]>>): Promise<HistoryStore> {
-        const history = (await createHistory?.(...args)) ?? expect.fail("the engine has no history");
-        const append = history.append.bind(history);
-
-        history.append = (topic, message) =>
-          control.isAway ? new Promise((_resolve, reject) => waiting.push(reject)) : append(topic, message);
-        return history;
-      },
-    });
-    return { pubsub, control };
+    const store = storeWithAppend((append) =>
+      control.isAway ? new Promise((_resolve, reject) => waiting.push(reject)) : append(),
+    );
+    return { store, control };
   }
 
   async function open() {
@@ -208,8 +192,8 @@ describe("the pushes of a client in a topic with history", () => {
       });
 
     const app = socket().channel("chat:*", chat);
-    const { pubsub, control } = unreliableHistory();
-    const { port, endpoint } = await start({ sockets: { "/socket": app }, pubsub });
+    const { store, control } = unreliableHistory();
+    const { port, endpoint } = await start({ sockets: { "/socket": app }, store });
 
     const tapped = tappedClient<typeof app>(port);
     const handle = tapped.client.channel("chat:1");

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
 import { z } from "zod";
-import { channel, socket } from "../../src/index.js";
+import { channel, memoryStore, socket } from "../../src/index.js";
 import { type Listening, useEndpoints } from "../support/channels/endpoints.js";
 import { connectChannels } from "../support/clients/channel-client.js";
 import { meshEngine } from "../support/engines/pubsub-engines.js";
@@ -29,9 +29,10 @@ it("events with history reach the subscribers of each node, even without clients
   disposals.push(() => cluster.dispose());
   const adapters: ReturnType<typeof cluster.createAdapter>[] = [];
   const nodes: Listening[] = [];
+  const store = memoryStore();
   for (const name of ["n1@test", "n2@test", "n3@test"]) {
     const pubsub = cluster.createAdapter();
-    nodes.push(await start({ sockets, pubsub, name }));
+    nodes.push(await start({ sockets, pubsub, name, store }));
     await cluster.connect(pubsub, adapters);
     adapters.push(pubsub);
   }
@@ -80,8 +81,9 @@ it("kept events reach clients of a socket that keeps none, on each node", async 
   disposals.push(() => cluster.dispose());
   const adapters = [1, 2, 3, 4].map(() => cluster.createAdapter());
   const nodes: Listening[] = [];
+  const store = memoryStore();
   for (const [at, pubsub] of adapters.entries()) {
-    nodes.push(await start({ sockets: both, pubsub, name: `n${at}@test` }));
+    nodes.push(await start({ sockets: both, pubsub, store, name: `n${at}@test` }));
     await cluster.connect(pubsub, adapters.slice(0, at));
   }
   await until(() => nodes.every(({ endpoint }) => endpoint.nodes().length === 3), "the nodes are linked");

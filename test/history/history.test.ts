@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { channel, createEndpoint, type EndpointOptions, local, socket, stop } from "../../src/index.js";
+import { channel, createEndpoint, type EndpointOptions, socket, stop } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { answerOf, useOfficialClients } from "../support/chat/chat-client.js";
+import { storeWithAppend } from "../support/history/faulty-history.js";
 import { Follower } from "../support/history/follower.js";
 import { until } from "../support/wait.js";
 
@@ -245,20 +246,10 @@ describe("a topic with history", () => {
 
   it("sends a late reply after the broadcasts before it are stored", async () => {
     const kept: (() => void)[] = [];
-    const pubsub = local();
-    const createHistory = pubsub.history?.bind(pubsub);
-    pubsub.history = async (listener, limits) => {
-      const store = await createHistory?.(listener, limits);
-      if (store === undefined) throw new Error("no store");
-      const append = store.append.bind(store);
-      return Object.assign(store, {
-        append: async (...message: Parameters<typeof append>) => {
-          await append(...message);
-          await new Promise<void>((resolve) => kept.push(resolve));
-        },
-      });
-    };
-    const { port } = await start({ sockets: { "/socket": app }, pubsub });
+    const store = storeWithAppend((append) =>
+      append().then(() => new Promise<void>((resolve) => kept.push(resolve))),
+    );
+    const { port } = await start({ sockets: { "/socket": app }, store });
     const follower = await new Follower(await connect(port)).join();
     let answer: unknown;
     void answerOf(follower.channel.push("reply_later", { n: 1 })).then((given) => {

@@ -18,7 +18,6 @@ async function follow() {
 
   const last = () => ({ epoch: "e", offset: stored.length });
   const log: HistoryDatabase = {
-    handoverMark: { isSet: async () => true, async set() {}, async clear() {} },
     positionsMax: 10,
     append: () => expect.fail("this node only reads"),
     async read(_stream, after = 0) {

@@ -14,23 +14,21 @@ function breakHistory({ history }: RoomNode, code: "history_timeout" | "history_
 }
 
 describe("a broadcast of the server", () => {
-  it("resolves when a second node has it", async () => {
+  it("resolves when the store has it", async () => {
     const [first, second] = await cluster().startThree(chat.join());
     await first.join("room:1");
     const client = await second.join("room:1");
 
     await settled(say(first).then(() => first.kill()));
-    await pass(100);
+    await pass(1_000);
     expect(client.payloads("said")).toHaveLength(1);
   });
 
-  it("rejects if no other node confirms it, and waits for nothing if it isn't kept", async () => {
+  it("rejects if the store doesn't confirm it, and waits for nothing if it isn't kept", async () => {
     const [first, second] = await cluster().startThree(chat.join());
     await second.join("room:1");
     await first.join("room:1");
-    vi.spyOn(first.history ?? expect.fail("no history"), "publish").mockImplementation(
-      (_topic, _message, done) => done(false),
-    );
+    breakHistory(first, "history_timeout");
 
     await expect(say(first)).rejects.toMatchObject({ code: "history_timeout" });
     await expect(say(first, "typing")).resolves.toBeUndefined();

@@ -1,6 +1,6 @@
 /** What one user chooses must not act for another. `test/servers/auth/entrances.test.ts` has the rules of each entrance. */
 
-import { channel, createEndpoint, mesh, socket } from "simurgh";
+import { channel, createEndpoint, memoryStore, mesh, socket } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { silentLogger } from "../../src/system/logger.js";
 import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../support/auth/two-users.js";
@@ -9,9 +9,12 @@ import { lastRelease, loadRelease } from "../support/releases/releases.js";
 
 const secret = "a secret of at least 20 bytes";
 
+// The last release takes it for a store on a server.
+const store = { ...memoryStore(), name: "custom" };
+
 async function startNode(api = { channel, createEndpoint, mesh, socket }, peerPort?: number) {
   const pubsub = api.mesh({ secret });
-  const endpoint = api.createEndpoint({ sockets: application(api), pubsub, logger: silentLogger });
+  const endpoint = api.createEndpoint({ sockets: application(api), pubsub, store, logger: silentLogger });
   const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
 
   if (peerPort !== undefined) pubsub.connect(`127.0.0.1:${peerPort}`);

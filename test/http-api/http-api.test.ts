@@ -1,15 +1,15 @@
-import assert from "node:assert/strict";
 import { RealtimeClient } from "@supabase/realtime-js";
 import { afterEach, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { local } from "../../src/adapters/memory/local-engine.js";
 import { mesh } from "../../src/adapters/mesh/mesh.js";
 import type { PubSub } from "../../src/channels/delivery/pubsub.js";
 import type { EndpointOptions } from "../../src/endpoint/endpoint-types.js";
 import { actions, allActions } from "../../src/http-api/caller.js";
 import { IdempotencyKeys, identifyRequest } from "../../src/http-api/idempotency-keys.js";
+import { memoryStore } from "../../src/index.js";
 import { MemoryLogger } from "../support/channels/node.js";
 import { connectChannels } from "../support/clients/channel-client.js";
+import { storeWithAppend } from "../support/history/faulty-history.js";
 import { type AskOptions, ask } from "../support/http.js";
 import { actionOf, apiDocument, expectDocumented } from "../support/manual/api-document.js";
 import { type MeasuredEndpoint, startMeasured } from "../support/monitoring/metrics.js";
@@ -60,25 +60,11 @@ describe("POST /api/broadcast", () => {
   });
 
   it("responds when a message is kept, so that the next request cannot overtake it at another node", async () => {
-    const pubsub = local();
     let keep = () => {};
     const mayKeep = new Promise<void>((resolve) => {
       keep = resolve;
     });
-    const slow: typeof pubsub = {
-      ...pubsub,
-      get healthy() {
-        return pubsub.healthy;
-      },
-      async history(...given) {
-        const store = await pubsub.history?.(...given);
-        assert(store !== undefined);
-        const append = store.append.bind(store);
-        store.append = (topic, message) => mayKeep.then(() => append(topic, message));
-        return store;
-      },
-    };
-    const { call } = await start({ pubsub: slow });
+    const { call } = await start({ store: storeWithAppend((append) => mayKeep.then(append)) });
     const message = { topic: "open:a", event: "kept", payload: {} };
     const answer = call("broadcast", { messages: [message] });
     const later = call("nodes").then(() => call("nodes"));
@@ -173,8 +159,9 @@ describe("POST /api/broadcast", () => {
 
   it("executes a request with an Idempotency-Key once, even if it is repeated at another node", async () => {
     const [first, second] = [mesh({ secret: key }), mesh({ secret: key })];
-    const one = await start({ name: "n1@test", pubsub: first, secretKeyBase: key });
-    const two = await start({ name: "n2@test", pubsub: second, secretKeyBase: key });
+    const store = memoryStore();
+    const one = await start({ name: "n1@test", pubsub: first, store, secretKeyBase: key });
+    const two = await start({ name: "n2@test", pubsub: second, store, secretKeyBase: key });
     const received: unknown[] = [];
     two.endpoint.subscribe("room:a", ({ payload }) => void received.push(payload));
     second.connect(`127.0.0.1:${first.address?.port}`);

@@ -8,7 +8,10 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { local } from "../../src/adapters/memory/local-engine.js";
 import { mesh } from "../../src/adapters/mesh/mesh.js";
 import type { PubSubAdapter } from "../../src/cluster/pubsub-adapter.js";
+import { fileStore, memoryStore } from "../../src/index.js";
 import { type Listening, useEndpoints } from "../support/channels/endpoints.js";
+import { storeWithAppend } from "../support/history/faulty-history.js";
+import { newFolder } from "../support/history/file-history.js";
 import { freePort } from "../support/http.js";
 import { root } from "../support/package/installed-package.js";
 import { until } from "../support/wait.js";
@@ -30,8 +33,8 @@ describe("the publisher", () => {
   });
 
   /** A node, and the events of `room:1` that it has delivered. */
-  async function start(pubsub: PubSubAdapter = local()) {
-    const node = await startEndpoint({ sockets: { "/socket": app }, api: { keys: [key] }, pubsub });
+  async function start(pubsub: PubSubAdapter = local(), store = memoryStore()) {
+    const node = await startEndpoint({ sockets: { "/socket": app }, api: { keys: [key] }, pubsub, store });
     const received: string[] = [];
     node.endpoint.subscribe(
       "room:1",
@@ -42,7 +45,8 @@ describe("the publisher", () => {
 
   async function startTwo() {
     const [first, second] = [mesh({ secret: key }), mesh({ secret: key })];
-    const nodes = [await start(first), await start(second)] as const;
+    const store = fileStore({ folder: newFolder() });
+    const nodes = [await start(first, store), await start(second, store)] as const;
     second.connect(`127.0.0.1:${first.address?.port}`);
     await until(() => nodes.every(({ endpoint }) => endpoint.nodes().length === 1), "the nodes are linked");
     return nodes;
@@ -113,20 +117,11 @@ describe("the publisher", () => {
   });
 
   it("repeats a request whose message the history has not stored, and sends the other messages once", async () => {
-    const pubsub = local();
     let appends = 0;
-    const node = await start({
-      ...pubsub,
-      healthy: true,
-      async history(...given) {
-        const store = await pubsub.history?.(...given);
-        if (store === undefined) throw new Error("the local engine has a history");
-        const append = store.append.bind(store);
-        store.append = (...message) =>
-          ++appends === 1 ? Promise.reject(new Error("away")) : append(...message);
-        return store;
-      },
-    });
+    const store = storeWithAppend((append) =>
+      ++appends === 1 ? Promise.reject(new Error("away")) : append(),
+    );
+    const node = await start(local(), store);
 
     await publisherOf(node).broadcastAll([
       { topic: "room:1", event: "plain", payload: { n: 1 } },

@@ -1,6 +1,7 @@
-import { channel, type EndpointOptions } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { channel, type EndpointOptions, SimurghError } from "simurgh";
+import { describe, expect, it, vi } from "vitest";
 import { z } from "zod";
+import { ModelDatabase } from "../support/history/model-database.js";
 import { pass, type RoomClient, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -23,7 +24,7 @@ async function startCounter(options: Partial<EndpointOptions> = {}) {
   const [node] = await cluster().startThree(counter, options);
   const nodes = await cluster().ownerAndOthers(() => settled(node.endpoint.room("room:1").call("add")));
 
-  // The history finds its leader.
+  // The outbox is emptied.
   await pass(3_000);
   return nodes;
 }
@@ -87,16 +88,17 @@ describe("a room with history", () => {
     },
   );
 
-  it("tells a client that hears a broadcast again, because the history has died with its node", async () => {
+  it("tells a client that hears a broadcast again, because the history has lost it", async () => {
     const first = await cluster().start(counter);
     const before = await first.join("room:1", "Ada", { since: "" });
     await before.ask("add");
     first.kill();
+    cluster().historyDatabase = new ModelDatabase();
 
     const after = await (await cluster().start(counter)).join("room:1", "Ada", { since: before.position });
     await pass(3_000);
 
-    expect([before, after].map(heardBy)).toEqual(["state 0, plain 1, kept 1, state 1", "kept 1, state 1!"]);
+    expect([before, after].map(heardBy)).toEqual(["state 0, plain 1, kept 1, state 1", "state 1!, kept 1"]);
   });
 
   it("tells a client that hears a broadcast again, because later messages have pushed its id out", async () => {
@@ -133,7 +135,7 @@ describe("a room with history", () => {
     const ada = await second.join("room:1", "Ada", { since: "" });
     await owner.join("room:1");
 
-    // The nodes have not noticed the split, so the history waits.
+    second.lacksHistory = true;
     cluster().split([second]);
     void owner.endpoint.room("room:1").call("add");
     await pass(4_900);
@@ -178,7 +180,7 @@ describe("a room with history", () => {
     const room = owner.endpoint.room("room:1");
     const add = () => settled(room.call("add", { text: "x".repeat(250) }));
 
-    cluster().split([owner]);
+    owner.lacksHistory = true;
     expect(await add()).toMatchObject({ status: "ok" });
     expect(await add()).toMatchObject({ status: "error", response: { reason: "history not available" } });
     expect(await settled(room.state())).toEqual({ count: 2 });
@@ -187,7 +189,7 @@ describe("a room with history", () => {
   it("takes a change that needs no history while too many broadcasts wait", async () => {
     const [owner] = await startCounter({ rooms: { stateBytesMax: 300 } });
     const room = owner.endpoint.room("room:1");
-    cluster().split([owner]);
+    owner.lacksHistory = true;
     await settled(room.call("add", { text: "x".repeat(250) }));
 
     expect(await settled(room.call("announce"))).toMatchObject({ status: "ok" });
@@ -197,8 +199,10 @@ describe("a room with history", () => {
   it("goes on after a broadcast that is too large for the history", async () => {
     const [owner] = await startCounter();
     const room = owner.endpoint.room("room:1");
+    const tooLarge = new SimurghError("payload_too_large", "too large");
+    vi.spyOn(owner.history ?? expect.fail("no history"), "append").mockRejectedValue(tooLarge);
 
-    await settled(room.call("add", { text: "x".repeat(200_000) }));
+    await settled(room.call("add"));
     await pass(2_000);
 
     expect(owner.log.join()).toContain("broadcast not kept");

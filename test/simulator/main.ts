@@ -41,7 +41,7 @@ const from = one ?? wholeNumber("from", values.from);
 const count = one === undefined ? wholeNumber("seeds", values.seeds) : 1;
 
 if (values.only === "history") {
-  const failed = runHistorySeeds(from, count, values.trace);
+  const failed = await runHistorySeeds(from, count, values.trace);
   // The trace may still be on its way to a pipe.
   await new Promise((resolve) => process.stdout.write("", resolve));
   process.exit(failed > 0 ? 1 : 0);

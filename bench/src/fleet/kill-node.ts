@@ -19,7 +19,7 @@ function readyNodes(port: string): Node[] {
 /**
  * Kills a random node of a fleet of three. Argument: the port of the fleet.
  *
- * It fails instead of waiting for a node that is not ready: the next kill could catch up, and the history covers one failure at a time.
+ * It fails instead of waiting for a node that is not ready: the next kill could catch up.
  */
 const [, , port = ""] = process.argv;
 const nodes = readyNodes(port);

@@ -6,12 +6,13 @@ import { type WireBytes, watchWire } from "../cluster/wire.js";
 import { seen } from "../presence/protocol.js";
 import { cpuSeconds, serve } from "../process.js";
 import { createStore } from "../rooms/actions/create-store.js";
+import { sharedFolder } from "../support/shared-folder.js";
 import { importVersion, OWN_VERSION } from "../versions.js";
 
 export interface NodeSettings {
   readonly engine: Engine;
   readonly brokerUrl: string;
-  /** Undefined: the node has no rooms and no store. */
+  /** Undefined: the node has no rooms, and its store is files. */
   readonly storeUrl: string | undefined;
   /** The mesh addresses of the nodes that have started earlier. */
   readonly peers: readonly string[];
@@ -94,7 +95,10 @@ async function start(settings: NodeSettings): Promise<NodeAddress> {
     pubsub: meshed ?? (await brokerEngine(settings)),
     presence: people,
     logger: lineLogger({ level: "error" }),
-    ...(storeUrl !== undefined && { store: await createStore(entry, "postgres", storeUrl, "public") }),
+    store:
+      storeUrl === undefined
+        ? entry.fileStore({ folder: sharedFolder(engine) })
+        : await createStore(entry, "postgres", storeUrl, "public"),
   });
   const { port } = await created.listen({ port: 0, host: "127.0.0.1" });
 

@@ -1,10 +1,11 @@
 import type { Endpoint } from "simurgh";
 import { cpuSeconds, serve, usage } from "../process.js";
+import { sharedFolder } from "../support/shared-folder.js";
 import { until } from "../support/until.js";
 import { type LongestTurn, watchTurns } from "../turns.js";
 import { importVersion } from "../versions.js";
 
-const { channel, createEndpoint, lineLogger, mesh, socket } = await importVersion();
+const { channel, createEndpoint, fileStore, lineLogger, mesh, socket } = await importVersion();
 
 const OPEN_MS_MAX = 600_000;
 /** Among so many busy processes, a node can wait for a core longer than the default allows. A lost link would lose a message. */
@@ -28,6 +29,7 @@ async function listen(name: string, meshPort: number, peers: readonly string[]):
   const created = createEndpoint({
     name,
     pubsub: mesh({ secret: "the secret of a bench", listen: { port: meshPort }, peers, timing }),
+    store: fileStore({ folder: sharedFolder("size") }),
     sockets: {
       "/socket": {
         socket: socket().channel("room:*", open).channel("kept:*", kept),

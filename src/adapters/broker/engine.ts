@@ -7,21 +7,18 @@ import type { Cancel } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import { ThrottledLogger } from "../../shared/throttled-logger.js";
 import type { BrokerSettings } from "../shared/broker-options.js";
-import type { BrokerDriver, BrokerHistory, BrokerLink, BrokerMessage } from "../shared/driver.js";
+import type { BrokerDriver, BrokerLink, BrokerMessage } from "../shared/driver.js";
 import { ReconnectingLink } from "../shared/reconnecting/reconnecting-link.js";
 import { clusterPrefix, topicNames } from "../shared/topic-names.js";
 import { BrokerInterest } from "./interest.js";
 import { Membership } from "./membership.js";
 import { MembershipAccess } from "./membership-access.js";
-import { NodeLinks } from "./node-links.js";
 
 interface EngineRun {
   readonly host: PubSubHost;
   readonly connection: ReconnectingLink;
   readonly membership: Membership;
   readonly access: MembershipAccess;
-  /** The history that the broker keeps. That of the nodes belongs to the links of `membership`. */
-  stored: BrokerHistory | undefined;
   cancelTick: Cancel;
 }
 
@@ -33,8 +30,6 @@ export class BrokerEngine implements PubSubAdapter {
   readonly #nameOf: (topic: string) => string;
   readonly #membershipName: string;
   readonly #interest: BrokerInterest;
-  /** By topic. See {@link BrokerHistory.keeperName}. */
-  readonly #keeperNames = new Map<string, string>();
   readonly #counters = {
     messages_out: 0,
     messages_in: 0,
@@ -92,45 +87,40 @@ export class BrokerEngine implements PubSubAdapter {
     run.access.reset();
     run.membership.announce("leave");
     this.#interest.clear();
-    this.#keeperNames.clear();
 
     this.#stopped = run.connection.close();
     return this.#stopped;
   }
 
   subscribe(topic: string): Promise<void> | undefined {
-    const name = this.#nameOf(topic);
-    const confirmed = this.#interest.add(topic, name);
-
-    // It is subscribed last and unsubscribed first, so the broker never counts more of these than there are subscribers.
-    const keeperName = this.#run?.stored?.keeperName(topic, name);
-    if (keeperName !== undefined) {
-      this.#keeperNames.set(topic, keeperName);
-      void this.#interest.add(topic, keeperName);
-    }
-
-    return confirmed;
+    return this.#interest.add(topic, this.#nameOf(topic));
   }
 
   unsubscribe(topic: string): void {
-    const keeperName = this.#keeperNames.get(topic);
-    if (keeperName !== undefined) this.#interest.remove(keeperName);
-    this.#keeperNames.delete(topic);
-
     this.#interest.remove(this.#nameOf(topic));
   }
 
   publish(topic: string, data: Uint8Array): void {
+    this.#publish({ name: this.#nameOf(topic), data });
+  }
+
+  publishCopy(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void {
+    if (this.#run?.membership.mayHave(needsIt))
+      this.#publish({ name: this.#nameOf(topic), data, isCopy: true });
+  }
+
+  #publish(message: BrokerMessage): void {
+    const { data } = message;
     const run = this.#run;
     const bytesMax = this.#bytesMax(run);
     if (data.length > bytesMax) {
       const isOwnLimit = bytesMax === this.#settings.limits.messageBytesMax;
       const limit = isOwnLimit ? "limits.messageBytesMax of the engine" : "the limit of the broker";
-      const message = `the message is ${data.length} bytes, more than ${bytesMax}, which is ${limit}`;
-      throw new SimurghError("payload_too_large", message);
+      const reason = `the message is ${data.length} bytes, more than ${bytesMax}, which is ${limit}`;
+      throw new SimurghError("payload_too_large", reason);
     }
 
-    if (run !== undefined) this.#send(run, { name: this.#nameOf(topic), data });
+    if (run !== undefined) this.#send(run, message);
   }
 
   /** Largest message, by the options and the broker. */
@@ -160,38 +150,16 @@ export class BrokerEngine implements PubSubAdapter {
     connection.publish(message);
   }
 
-  /** The broker keeps the messages if it can, otherwise the nodes. */
-  async history(listener: HistoryListener, limits?: Partial<HistoryLimits>): Promise<HistoryStore> {
-    const run = this.#run;
-    assert(run !== undefined && run.membership.links === undefined, "history needs a started engine, once");
-    const { host, connection, membership } = run;
+  async history(
+    listener: HistoryListener,
+    limits?: Partial<HistoryLimits>,
+  ): Promise<HistoryStore | undefined> {
+    assert(this.#run !== undefined, "history needs a started engine");
+    return this.#driver.createHistory?.({ host: this.#run.host, settings: this.#settings, listener, limits });
+  }
 
-    run.stored = await this.#driver.createHistory?.({ host, settings: this.#settings, listener, limits });
-    if (run.stored !== undefined) return run.stored;
-
-    const links = new NodeLinks(
-      {
-        ...host,
-        incarnation: membership.incarnation,
-        settings: this.#settings,
-        separator: this.#driver.separator,
-        bytesMax: () => this.#bytesMax(run),
-        isAnswering: () => connection.isAnswering,
-        idlePeriodMs: () => membership.idlePeriodMs,
-        publish: (message) => this.#send(run, message),
-        copy: (topic, data) => {
-          if (membership.lacksHistory) connection.publish({ name: this.#nameOf(topic), data, isCopy: true });
-        },
-      },
-      listener,
-      limits,
-    );
-    membership.links = links;
-
-    // If the link to the broker is lost meanwhile, the next one subscribes.
-    await connection.current?.subscribe(links.names).catch(() => {});
-    membership.announce("alive");
-    return links.store;
+  replicates(node: string): boolean | undefined {
+    return this.#run?.membership.replicates(node);
   }
 
   nodes(): readonly string[] {
@@ -205,7 +173,7 @@ export class BrokerEngine implements PubSubAdapter {
       interest_timeouts: this.#interest.timeouts,
       link_up: link === undefined ? 0 : 1,
       queued_bytes: link?.pendingBytes ?? 0,
-      topics_local: this.#interest.topics.size - this.#keeperNames.size,
+      topics_local: this.#interest.topics.size,
       nodes_known: this.nodes().length,
     };
   }
@@ -213,10 +181,7 @@ export class BrokerEngine implements PubSubAdapter {
   #createRun(host: PubSubHost): EngineRun {
     const { connectTimeoutMs } = this.#settings.timing;
     const connection = new ReconnectingLink(this.#driver, host, this.#settings.timing, {
-      prepare: (link) => {
-        const names = [this.#membershipName, ...(membership.links?.names ?? [])];
-        return this.#interest.attach(link, host.clock, names, connectTimeoutMs);
-      },
+      prepare: (link) => this.#interest.attach(link, host.clock, [this.#membershipName], connectTimeoutMs),
       onMessage: (name, data, isCopy) => this.#onMessage(run, name, data, isCopy),
       onRefused: (operation, reason) => this.#onRefused(run, operation, reason),
       onUp: (link, again) => this.#onUp(run, link, again),
@@ -234,11 +199,11 @@ export class BrokerEngine implements PubSubAdapter {
       onRestored: () => {
         host.logger.info(`${this.engine} accepts operations again`);
         // Subscriptions that began meanwhile were refused, too.
-        this.#subscribeAgain(run, [...(membership.links?.names ?? []), ...this.#interest.topics.keys()]);
+        this.#subscribeAgain(run, [...this.#interest.topics.keys()]);
       },
     });
 
-    const run: EngineRun = { host, connection, membership, access, stored: undefined, cancelTick: () => {} };
+    const run: EngineRun = { host, connection, membership, access, cancelTick: () => {} };
     return run;
   }
 
@@ -271,7 +236,6 @@ export class BrokerEngine implements PubSubAdapter {
       fix: "check the broker and the network; the node reconnects automatically",
     });
     host.changed({ type: "engine_down", reason });
-    membership.links?.stall();
     membership.clear("engine down");
   }
 
@@ -302,18 +266,10 @@ export class BrokerEngine implements PubSubAdapter {
       return;
     }
 
-    const { links } = run.membership;
     const topic = this.#interest.topics.get(name);
-    if (topic === undefined) {
-      links?.onMessage(name, data);
-      return;
-    }
-
-    // A node with history receives the original of a copy from its store.
-    const hasHistory = run.stored?.isOpen(topic) ?? links !== undefined;
-    if (hasHistory && isCopy?.()) return;
+    if (topic === undefined) return;
 
     this.#counters.messages_in += 1;
-    run.host.deliver(topic, data);
+    run.host.deliver(topic, data, isCopy);
   }
 }

@@ -2,7 +2,6 @@ import type { PubSubHost } from "../../cluster/pubsub-adapter.js";
 import { readRecord } from "../../shared/json.js";
 import { randomText } from "../../shared/random.js";
 import type { BrokerTiming } from "../shared/broker-options.js";
-import type { NodeLinks } from "./node-links.js";
 
 /**
  * The format of what nodes send each other through a broker. Nodes announce the highest version that they read, so a later release can
@@ -19,8 +18,8 @@ const silentPeriods = 3;
 interface Member {
   /** Identifies one start of the node. */
   readonly incarnation: string;
-  /** Whether it keeps messages with history. */
-  readonly hasHistory: boolean;
+  /** Whether it offers to replicate the history. */
+  readonly replicates: boolean;
   /** The longest time between two of its announcements. 0: it announces itself in every period, and expects that of the others. */
   readonly idlePeriodMs: number;
   silentPeriods: number;
@@ -42,8 +41,6 @@ export class Membership {
   #announcedIdlePeriodMs = 0;
   /** Another node does not know this one, and should not wait for a whole idle period. */
   #owesAnnouncement = false;
-  /** Undefined: this node does not keep history with the others. */
-  links: NodeLinks | undefined;
 
   /** `publish` sends an announcement to all nodes. */
   constructor(host: PubSubHost, timing: BrokerTiming, publish: (data: Uint8Array) => void) {
@@ -62,31 +59,28 @@ export class Membership {
     return this.#members.has(this.#host.nodeName);
   }
 
-  /** Whether a node may keep no history. Such nodes exist while a deploy adds it to an application. */
-  get lacksHistory(): boolean {
-    const hasHeardAll = this.#listenedPeriods > silentPeriods;
-    if (!hasHeardAll) return true;
+  /** Whether a node may match, which is also possible while this node hasn't heard all of them. */
+  mayHave(matches: (node: string) => boolean): boolean {
+    return this.#listenedPeriods <= silentPeriods || this.names().some(matches);
+  }
 
-    return [...this.#members.values()].some(({ hasHistory }) => !hasHistory);
+  /** Undefined for an unknown node. */
+  replicates(node: string): boolean | undefined {
+    return this.#members.get(node)?.replicates;
   }
 
   /** The shortest idle period of all nodes. So a node with a long one stays in the list of a node without one. */
   get idlePeriodMs(): number {
-    let shortestMs = this.#ownIdlePeriodMs;
+    let shortestMs = this.#timing.idlePeriodMs;
     for (const { idlePeriodMs } of this.#members.values()) shortestMs = Math.min(shortestMs, idlePeriodMs);
     return shortestMs;
-  }
-
-  /** Nodes that keep the history themselves must notice soon that its leader has died. */
-  get #ownIdlePeriodMs(): number {
-    return this.links?.isUsed ? 0 : this.#timing.idlePeriodMs;
   }
 
   announce(kind: "alive" | "leave"): void {
     this.#sinceAnnouncedMs = 0;
     this.#owesAnnouncement = false;
 
-    const idlePeriodMs = this.#ownIdlePeriodMs;
+    const { idlePeriodMs } = this.#timing;
     this.#announcedIdlePeriodMs = idlePeriodMs;
 
     const announcement = {
@@ -94,7 +88,6 @@ export class Membership {
       node: this.#host.nodeName,
       incarnation: this.incarnation,
       version: wireVersion,
-      history: this.links !== undefined,
       ...(idlePeriodMs > 0 && { idlePeriodMs, isNew: this.#listenedPeriods === 0 }),
     };
     this.#publish(Buffer.from(JSON.stringify(announcement)));
@@ -143,20 +136,17 @@ export class Membership {
     if (isNew === true) this.#owesAnnouncement = true;
     this.#onAlive(node, {
       incarnation,
-      hasHistory: history === true,
+      replicates: history === true,
       idlePeriodMs: typeof idlePeriodMs === "number" ? Math.max(0, idlePeriodMs) : 0,
       silentPeriods: 0,
     });
   }
 
   #onLeave(node: string, incarnation: string): void {
-    this.links?.lose(node);
     if (this.#members.get(node)?.incarnation === incarnation) this.#remove(node, "left");
   }
 
   #onAlive(node: string, member: Member): void {
-    if (member.hasHistory) this.links?.meet(node);
-
     if (this.#members.get(node)?.incarnation === member.incarnation) {
       this.#members.set(node, member);
       return;

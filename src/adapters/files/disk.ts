@@ -42,6 +42,16 @@ export function unless<Result>(
   });
 }
 
+/** Like `unless`, for an operation that blocks. It isn't retried. */
+export function unlessSync<Result>(codes: readonly string[], operation: () => Result): Result | undefined {
+  try {
+    return operation();
+  } catch (cause) {
+    if (codes.includes(Object(cause).code)) return undefined;
+    throw cause;
+  }
+}
+
 export function unlessMissing<Result>(operation: () => Promise<Result>): Promise<Result | undefined> {
   return unless(["ENOENT"], operation);
 }

@@ -1,6 +1,4 @@
-import assert from "node:assert/strict";
-import type { PubSubAdapter, PubSubHost } from "../../cluster/pubsub-adapter.js";
-import { MemoryHistory } from "../../history/replicated/memory-history.js";
+import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
 
 /**
  * The engine of a single node. It sends nothing, because the runtime delivers to local subscribers itself.
@@ -11,25 +9,21 @@ import { MemoryHistory } from "../../history/replicated/memory-history.js";
  * ```
  */
 export function local(): PubSubAdapter {
-  let host: PubSubHost | undefined;
+  let isStarted = false;
   return {
     engine: "local",
-    async start(given) {
-      host = given;
+    async start() {
+      isStarted = true;
     },
     async stop() {
-      host = undefined;
+      isStarted = false;
     },
     subscribe: () => undefined,
     unsubscribe: () => {},
     publish: () => {},
-    history(listener, limits) {
-      assert(host !== undefined, "history requires a started engine");
-      return new MemoryHistory(host, listener, limits);
-    },
     nodes: () => [],
     get healthy() {
-      return host !== undefined;
+      return isStarted;
     },
     stats: () => ({}),
   };

@@ -1,5 +1,4 @@
 import type { PubSubHost } from "../../cluster/pubsub-adapter.js";
-import type { MemoryHistory } from "../../history/replicated/memory-history.js";
 import { randomText } from "../../shared/random.js";
 import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
 import type { Counters } from "./counters.js";
@@ -28,7 +27,5 @@ export function createContext(
     turn,
     interest: new InterestSync(topics, turn, clock, settings.timing.interestTimeoutMs, counters),
     remote: new RemoteInterest(),
-    // It is created later, unless no channel of this node keeps events.
-    history: undefined as MemoryHistory | undefined,
   };
 }

@@ -55,8 +55,8 @@ export interface InterestedPeer {
   readonly topics: Set<string>;
   /** Largest frame that the peer accepts. */
   readonly frameBytesMax: number;
-  /** Whether it has a history store, as far as this node knows. */
-  readonly keepsHistory: boolean;
+  /** The kind of frame in which it takes a message of the history. Undefined: it must get none. */
+  readonly copyKind: number | undefined;
   sendFrame(frame: Buffer): void;
 }
 

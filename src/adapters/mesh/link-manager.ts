@@ -173,7 +173,6 @@ export class LinkManager implements LinkOwner {
     link.open(continued);
 
     this.dialer.onLinked(name, target);
-    if (continued === undefined) this.#context.history?.onLinked(name);
   }
 
   onUp({ peerName: name, remote }: PeerLink): void {
@@ -211,10 +210,9 @@ export class LinkManager implements LinkOwner {
       return;
     }
 
-    const { clock, history, changed } = this.#context;
+    const { clock, changed } = this.#context;
     this.links.delete(name);
     this.relays.onLost(link);
-    history?.onLost(name);
     if (reason === "left") this.#leftAtMs = clock.monotonic();
 
     const lastedMs = link.up ? clock.monotonic() - link.upAtMs : 0;

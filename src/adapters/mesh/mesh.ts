@@ -4,9 +4,6 @@ import { engineSecrets, warnAboutPaddedSecret } from "../../cluster/engine-secre
 import type { Address, Listener, Network } from "../../cluster/network.js";
 import { formatHostPort } from "../../cluster/node-address.js";
 import type { PubSubAdapter, PubSubHost } from "../../cluster/pubsub-adapter.js";
-import { MemoryHistory } from "../../history/replicated/memory-history.js";
-import type { HistoryListener, HistoryStore } from "../../history/store.js";
-import type { HistoryLimits } from "../../options/history-limits.js";
 import { SimurghError } from "../../shared/errors.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import { createContext, type MeshContext } from "./context.js";
@@ -23,7 +20,6 @@ import {
 } from "./options.js";
 import { copyTo, publishTo } from "./publish.js";
 import { tcpNetwork } from "./tcp-network.js";
-import { encodeFrame, kinds } from "./wire.js";
 
 /** The most discovered peers to track. The rest are ignored. */
 const foundMax = 1_024;
@@ -45,10 +41,6 @@ export interface MeshAdapter extends PubSubAdapter {
   /** Closes the link to a node and stops dialling it. */
   disconnect(nodeName: string): void;
   peers(): readonly MeshPeer[];
-  /**
-   * Creates the history store of this node. Call it once after each `start`, and stop the store before the mesh.
-   */
-  history(listener: HistoryListener, limits?: Partial<HistoryLimits>): HistoryStore;
 }
 
 interface MeshRun {
@@ -155,6 +147,10 @@ class Mesh implements MeshAdapter {
     publishTo(this.#run?.context, this.#settings.limits.frameBytesMax, topic, data);
   }
 
+  publishCopy(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void {
+    if (this.#run !== undefined) copyTo(this.#run.context, topic, data, needsIt);
+  }
+
   nodes(): readonly string[] {
     return this.#run?.manager.upNames ?? [];
   }
@@ -197,31 +193,8 @@ class Mesh implements MeshAdapter {
     }));
   }
 
-  history(listener: HistoryListener, limits?: Partial<HistoryLimits>): HistoryStore {
-    const run = this.#run;
-    assert(
-      run !== undefined && run.context.history === undefined,
-      "the mesh must be running and must not already have a history",
-    );
-    const store = new MemoryHistory(run.context, listener, limits, {
-      send: (peer, frame) => run.manager.links.get(peer)?.sendFrame(encodeFrame(kinds.history, frame)),
-      frameBytesMax: this.#settings.limits.frameBytesMax,
-      subscribed: (topic) =>
-        run.context.remote.topics.get(topic)?.peers.map(({ peerName }) => peerName) ?? [],
-      copy: (topic, data) => copyTo(run.context, topic, data),
-      isSearching: () => this.#isSearching(run),
-    });
-
-    run.context.history = store;
-    for (const name of run.manager.links.keys()) store.onLinked(name);
-    return store;
-  }
-
-  /** A busy node accepts connections without answering them, and does not answer discovery either. */
-  #isSearching({ manager }: MeshRun): boolean {
-    const peers = this.peers();
-    if (peers.length === 0 && this.#hasDiscovery) return true;
-    return manager.handshakes > 0 || peers.some(({ state }) => state === "dialling");
+  replicates(node: string): boolean | undefined {
+    return this.#run?.manager.links.get(node)?.replicates;
   }
 
   async #listen({ manager }: MeshRun): Promise<Listener> {

@@ -1,6 +1,7 @@
 import type { Link, LinkHandler } from "../../cluster/network.js";
 import { parseNodeAddress } from "../../cluster/node-address.js";
 import type { Cancel } from "../../shared/clock.js";
+import { forLastRelease } from "../../shared/for-last-release.js";
 import { PauseDetector } from "../../shared/pause-detector.js";
 import { randomText } from "../../shared/random.js";
 import type { MeshContext } from "./context.js";
@@ -10,7 +11,7 @@ import { decodeRefusal, Handshake, type Hello, type Refusal } from "./handshake.
 import { decodeInterest, type InterestedPeer } from "./interest-sync.js";
 import { logFault, logRefusal } from "./link-log.js";
 import { SendQueue } from "./send-queue.js";
-import { encodeFrame, handshakeFrameBytesMax, kinds, wireVersion } from "./wire.js";
+import { copiesVersion, encodeFrame, handshakeFrameBytesMax, kinds, wireVersion } from "./wire.js";
 
 /** A peer without a health port may be silent for this many times `heartbeatTimeoutMs`, because it may be busy. */
 const timeoutFactorWithoutHealthPort = 5;
@@ -60,7 +61,8 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   up = false;
   upAtMs = 0;
   frameBytesMax = 0;
-  keepsHistory = true;
+  /** Whether the peer has offered to replicate the history. */
+  replicates = false;
   readonly #context: MeshContext;
   readonly #owner: LinkOwner;
   readonly #link: Link;
@@ -153,6 +155,12 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     return this.#handshake.peer?.name ?? "";
   }
 
+  /** With version 3, a copy looks like any message, so a peer with history would deliver it twice. */
+  get copyKind(): number | undefined {
+    if ((this.peer?.version ?? 0) >= copiesVersion) return kinds.copy;
+    return this.replicates ? undefined : kinds.message;
+  }
+
   get #silentMs(): number {
     return this.#context.clock.monotonic() - this.#lastReceivedMs;
   }
@@ -232,7 +240,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     this.#firstInterest = relayed.#firstInterest;
     this.up = relayed.up;
     this.upAtMs = relayed.upAtMs;
-    this.keepsHistory = relayed.keepsHistory;
+    this.replicates = relayed.replicates;
 
     logger.info("mesh link replaced", { node: this.peerName, from: relayed.remote, remote: this.remote });
     if (relayed.#hasPeerMoved) this.#endRelayed(relayed);
@@ -321,11 +329,12 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   }
 
   #handle(kind: number, buffer: Buffer, start: number, end: number): void {
-    if (kind === kinds.message && this.phase === "open") this.#onMessage(buffer, start + 1, end);
+    const isMessage = kind === kinds.message || kind === kinds.copy;
+    if (isMessage && this.phase === "open") this.#onMessage(buffer, start + 1, end, kind === kinds.copy);
     else this.#onControl(kind, buffer.subarray(start + 1, end));
   }
 
-  #onMessage(buffer: Buffer, start: number, end: number): void {
+  #onMessage(buffer: Buffer, start: number, end: number, isCopy: boolean): void {
     const topicStart = start + 2;
     const topicEnd = topicStart <= end ? topicStart + buffer.readUInt16BE(start) : topicStart;
     if (topicEnd > end) {
@@ -339,8 +348,8 @@ export class PeerLink implements LinkHandler, InterestedPeer {
 
     const topic = buffer.toString("utf8", topicStart, topicEnd);
     // A plain view is created three times faster than a Buffer.
-    if (interest.topics.has(topic))
-      deliver(topic, new Uint8Array(buffer.buffer, buffer.byteOffset + topicEnd, end - topicEnd));
+    const data = new Uint8Array(buffer.buffer, buffer.byteOffset + topicEnd, end - topicEnd);
+    if (interest.topics.has(topic)) deliver(topic, data, isCopy ? () => true : undefined);
     else counters.messages_unwanted += 1;
   }
 
@@ -393,16 +402,13 @@ export class PeerLink implements LinkHandler, InterestedPeer {
     }
   }
 
-  /** An empty frame tells that the sender keeps no history. */
+  /** Declines the replication, so that the peer doesn't wait for this node. */
   #onHistory(body: Buffer): void {
-    const { history } = this.#context;
-    this.keepsHistory = body.length > 0;
+    if (body.length === 0) return;
 
-    if (history === undefined) {
-      if (this.keepsHistory) this.sendFrame(encodeFrame(kinds.history));
-      return;
-    }
-    if (!history.receive(this.peerName, body)) this.#fault("malformed history");
+    this.replicates = true;
+    this.sendFrame(encodeFrame(kinds.history));
+    if (this.#context.hasHistory) this.sendFrame(encodeFrame(kinds.history, forLastRelease.historyFrame));
   }
 
   #onHandshake(kind: number, body: Buffer): void {
@@ -421,7 +427,7 @@ export class PeerLink implements LinkHandler, InterestedPeer {
   }
 
   #onInterest(body: Buffer): void {
-    const { counters, remote, history } = this.#context;
+    const { counters, remote } = this.#context;
     const change = decodeInterest(body);
     if (change === undefined) {
       this.#fault("malformed interest");
@@ -430,8 +436,6 @@ export class PeerLink implements LinkHandler, InterestedPeer {
 
     counters.interest_in += 1;
     remote.apply(this, change);
-    for (const one of change.changes)
-      if (one.startsWith("+")) history?.onSubscribed(this.peerName, one.slice(1));
 
     this.sendFrame(encodeFrame(kinds.interestAck, String(change.sequence)));
   }

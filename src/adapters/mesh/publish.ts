@@ -39,10 +39,18 @@ function drop({ counters, log }: MeshContext, link: InterestedPeer, size: number
   log.warn("mesh queue full, messages to this node are dropped", fields, `queue ${node}`);
 }
 
-/** Sends a kept message to the subscribers on nodes without history. They exist while a deploy adds it to an application. */
-export function copyTo(context: MeshContext, topic: string, data: Uint8Array): void {
-  const peers = context.remote.topics.get(topic)?.peers.filter(({ keepsHistory }) => !keepsHistory) ?? [];
-  if (peers.length > 0) sendTo(context, peers, encodeMessageHead(topic), data);
+/** Sends a message of the history to those peers with subscribers that need it. */
+export function copyTo(
+  context: MeshContext,
+  topic: string,
+  data: Uint8Array,
+  needsIt: (node: string) => boolean,
+): void {
+  for (const peer of context.remote.topics.get(topic)?.peers ?? []) {
+    const { copyKind, peerName } = peer;
+    if (copyKind !== undefined && needsIt(peerName))
+      sendTo(context, [peer], encodeMessageHead(topic, copyKind), data);
+  }
 }
 
 /** Sends a message to all peers that have subscribers for its topic. The frame is written once for all of them. */

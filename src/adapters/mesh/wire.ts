@@ -1,12 +1,15 @@
 /**
- * Wire format, version 3. Each direction is a sequence of frames: a 32-bit big-endian length, one byte for the kind, and the
+ * Wire format, version 4. Each direction is a sequence of frames: a 32-bit big-endian length, one byte for the kind, and the
  * body. `kinds` describes the bodies.
  *
  * The dialling node sends `hello`, receives `hello`, sends `proof`, and receives `proof` and `accept`. If both nodes have
  * dialled, they keep the connection that the smaller name has dialled. Then both send their interest. The link is up when both
  * have acknowledged it.
  */
-export const wireVersion = 3;
+export const wireVersion = 4;
+
+/** The first version with the kind `copy`. */
+export const copiesVersion = 4;
 
 /** Peers with a lower version are refused. */
 export const wireVersionMin = 3;
@@ -40,7 +43,7 @@ export const kinds = {
   interestAck: 18,
   /** The node stops. */
   leave: 19,
-  /** A frame of `history-codec.ts`. Empty: the node keeps no history. */
+  /** Only with version 3: the replication of the history. Empty: the node takes no part in it. */
   history: 20,
   /** JSON. `{ id, names, remote }`: connect this node with another one. `{ id, from }`: the same, as the other one gets it. */
   relayOpen: 21,
@@ -52,6 +55,8 @@ export const kinds = {
   peerUp: 24,
   /** The length of the topic (2 bytes), the topic and the data. */
   message: 32,
+  /** Like `message`, for one that is in the history. */
+  copy: 33,
 } as const;
 
 export function encodeFrame(kind: number, body: Uint8Array | string = ""): Buffer {
@@ -65,8 +70,8 @@ export function encodeFrame(kind: number, body: Uint8Array | string = ""): Buffe
 }
 
 /** Encodes the header and topic of a message frame. The length is not set, because it depends on the message. */
-export function encodeMessageHead(topic: string): Buffer {
+export function encodeMessageHead(topic: string, kind: number = kinds.message): Buffer {
   const length = Buffer.alloc(2);
   length.writeUInt16BE(Buffer.byteLength(topic));
-  return encodeFrame(kinds.message, Buffer.concat([length, Buffer.from(topic)]));
+  return encodeFrame(kind, Buffer.concat([length, Buffer.from(topic)]));
 }

@@ -10,7 +10,7 @@ import type { BrokerSettings } from "./broker-options.js";
 export interface BrokerMessage {
   readonly name: string;
   readonly data: Uint8Array;
-  /** A copy of a message with history, for nodes that keep none. The others recognize it. */
+  /** A copy of a message of the history, for nodes that don't keep its topic. The others recognize it. */
   readonly isCopy?: boolean;
 }
 
@@ -75,14 +75,6 @@ export interface HistoryRequest {
   readonly limits: Partial<HistoryLimits> | undefined;
 }
 
-/** A history whose messages the broker keeps. */
-export interface BrokerHistory extends HistoryStore {
-  /** Whether it delivers the kept messages of a topic to this node, which then needs no copies. */
-  isOpen(topic: string): boolean;
-  /** If this node keeps the topic: a name to subscribe beside `name`, which tells the broker that this subscriber needs no copies. */
-  keeperName(topic: string, name: string): string | undefined;
-}
-
 /** Connects to one kind of broker with its client library. */
 export interface BrokerDriver<Link extends BrokerLink = BrokerLink> {
   /** Name of the engine, for logs and health. */
@@ -94,6 +86,6 @@ export interface BrokerDriver<Link extends BrokerLink = BrokerLink> {
    * `engine_refused` if a retry cannot help, otherwise with `engine_unreachable`.
    */
   connect(request: BrokerConnect): Promise<Link>;
-  /** Resolves with undefined if the broker cannot keep messages. Then the nodes keep them. Rejects like `connect`. */
-  createHistory?(request: HistoryRequest): Promise<BrokerHistory | undefined>;
+  /** Resolves with undefined if the broker cannot keep messages. Rejects like `connect`. */
+  createHistory?(request: HistoryRequest): Promise<HistoryStore | undefined>;
 }

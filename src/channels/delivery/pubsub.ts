@@ -1,10 +1,7 @@
 import { setImmediate } from "node:timers";
 import type { HealthPort } from "../../cluster/health.js";
 import type { PubSubAdapter, PubSubEvent, PubSubHost } from "../../cluster/pubsub-adapter.js";
-import type { HistoryListener, HistoryStore } from "../../history/store.js";
 import { traced, traces } from "../../metrics/tracing.js";
-import type { HistoryLimits } from "../../options/history-limits.js";
-import { invalid } from "../../options/option-checks.js";
 import { BinaryFieldWarnings } from "../../shared/binary-field-warnings.js";
 import { stackOf } from "../../shared/errors.js";
 import { Fifo } from "../../shared/fifo.js";
@@ -94,7 +91,8 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     return this.#adapter.start({
       ...this.#context,
       health,
-      deliver: (topic, data) => this.#deliver(topic, data),
+      hasHistory: this.history !== undefined,
+      deliver: (topic, data, isCopy) => this.#deliver(topic, data, isCopy),
       changed: (event) => this.#changed(event),
     });
   }
@@ -115,20 +113,6 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
 
   #reporter(what: string): (cause: unknown) => void {
     return (cause) => this.#logger.error(what, { error: stackOf(cause) });
-  }
-
-  /** Whether `createHistory` can succeed. */
-  get keepsHistory(): boolean {
-    return this.#adapter.history !== undefined;
-  }
-
-  /** Creates the store of topics with history. Call it once after `start`. */
-  async createHistory(listener: HistoryListener, limits: Partial<HistoryLimits>): Promise<HistoryStore> {
-    const store = this.#adapter.history?.(listener, limits);
-    if (store !== undefined) return store;
-    throw invalid(
-      `the engine ${this.engine} keeps no history: use a built-in engine, or remove .history(…) from the channels`,
-    );
   }
 
   stop(): Promise<void> {
@@ -282,6 +266,15 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     }
   }
 
+  /** Sends a message of the history to the nodes that may not get it from there, at most once. Errors are logged. */
+  sendCopy(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void {
+    try {
+      this.#adapter.publishCopy?.(topic, data, needsIt);
+    } catch (cause) {
+      this.#reporter("engine failed to publish")(cause);
+    }
+  }
+
   /** Sends to all subscribers on this node. */
   localBroadcast(topic: string, event: string, payload: object): void {
     this.dispatch(Broadcast.of(topic, event, payload));
@@ -344,8 +337,10 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     });
   }
 
-  #deliver(topic: string, data: Uint8Array): void {
+  #deliver(topic: string, data: Uint8Array, isCopy: (() => boolean) | undefined): void {
     if (!this.#topics.has(topic)) return;
+    // The history delivers the original.
+    if (this.history !== undefined && isCopy?.() && this.history.has(topic)) return;
 
     const broadcast = Broadcast.decode(topic, data);
     if (broadcast === undefined) {

@@ -3,9 +3,9 @@
  * heap of a process.
  */
 
-/** A topic with an empty log. The leader needs a little more, a follower less. */
+/** A topic with an empty log. */
 export function topicCost(name: string): number {
-  return 2_700 + name.length;
+  return 1_200 + name.length;
 }
 
 /** An entry of a log with its id, also after its payload was dropped. */

@@ -17,16 +17,11 @@ export interface Usage {
   payloadBytes: number;
 }
 
-/** Maximum number of remembered terms. If a node returns with an older one, all clients get `recovered: false`. */
-const termsMax = 100;
-
 /** The newest messages of one topic, without gaps. */
 export class MessageLog {
   readonly #usage: Usage;
   readonly #entries = new Map<number, Entry>();
   readonly #ids = new Set<string>();
-  /** The last offset of each term, also of terms that ended when two logs met. */
-  readonly #terms = new Map<string, number>();
   /** The position before the first entry. */
   base: Position;
   last: Position;
@@ -34,11 +29,7 @@ export class MessageLog {
   #droppedOffset: number;
   payloadBytes = 0;
 
-  constructor(base: Position, terms: Iterable<Position>, usage: Usage) {
-    for (const { epoch, offset } of [...terms, base]) {
-      this.#terms.set(epoch, Math.max(offset, this.#terms.get(epoch) ?? 0));
-    }
-
+  constructor(base: Position, usage: Usage) {
     this.#usage = usage;
     this.base = base;
     this.last = base;
@@ -64,16 +55,6 @@ export class MessageLog {
   contains({ epoch, offset }: Position): boolean {
     const own = offset === this.base.offset ? this.base : this.#entries.get(offset);
     return own?.epoch === epoch;
-  }
-
-  /** The last position of each term. */
-  get terms(): Position[] {
-    return [...this.#terms].map(([epoch, offset]) => ({ epoch, offset }));
-  }
-
-  /** Whether the position belongs to this log, or to one that has ended. */
-  knows({ epoch, offset }: Position): boolean {
-    return offset <= (this.#terms.get(epoch) ?? -1);
   }
 
   /** The position before the latest messages, or before the oldest one that is kept. */
@@ -102,8 +83,6 @@ export class MessageLog {
     this.last = { epoch: entry.epoch, offset: this.last.offset + 1 };
     this.#entries.set(this.last.offset, entry);
     this.#ids.add(entry.id);
-    this.#terms.set(entry.epoch, this.last.offset);
-    if (this.#terms.size > termsMax) this.#forgetOldestTerm();
 
     this.#usage.bytes += entryBytes;
     if (entry.data === undefined) this.dropPayloads(this.last.offset);
@@ -135,11 +114,6 @@ export class MessageLog {
       this.#usage.bytes -= entryBytes;
       this.base = { epoch: entry.epoch, offset: first };
     }
-  }
-
-  #forgetOldestTerm(): void {
-    const [oldest] = this.#terms.keys();
-    if (oldest !== undefined) this.#terms.delete(oldest);
   }
 
   #countPayload({ length }: Uint8Array, sign: 1 | -1): void {

@@ -57,9 +57,9 @@ export class Retention {
     this.#usage.bytes -= bytes;
   }
 
-  /** An empty log that begins after `base`. `terms` are the last positions of earlier terms. */
-  createLog(base: Position, terms: readonly Position[]): MessageLog {
-    return new MessageLog(base, terms, this.#usage);
+  /** An empty log that begins after `base`. */
+  createLog(base: Position): MessageLog {
+    return new MessageLog(base, this.#usage);
   }
 
   /** Frees a log that is not used any more. */

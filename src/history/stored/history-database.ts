@@ -1,5 +1,4 @@
 import type { Position } from "../position.js";
-import type { HandoverMark } from "../store.js";
 import type { StreamEntry, StreamPage } from "./stream-link.js";
 
 /** The result of an append. */
@@ -19,7 +18,6 @@ export interface Appended {
 export interface HistoryDatabase {
   /** Streams that one call of `lastPositions` may name. */
   readonly positionsMax: number;
-  readonly handoverMark: HandoverMark;
   /**
    * Appends a message, unless the stream has its id. MUST keep the order of the calls for a stream: if one fails, so do those that wait
    * behind it. Only a message that is too large leaves the others alone. A tombstone, also a retried one, MUST remove the data before it.

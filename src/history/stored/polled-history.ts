@@ -6,12 +6,16 @@ import { reasonOf } from "../../shared/connect-error.js";
 import { isStoreRefusal } from "../../shared/errors.js";
 import { pause } from "../../shared/pause.js";
 import { settlesWithin } from "../../shared/settles-within.js";
-import type { Position } from "../position.js";
-import type { HandoverMark } from "../store.js";
 import type { HistoryDatabase } from "./history-database.js";
 import { NOTICE_WAIT_MS, NoticeOrder } from "./notice-order.js";
 import { StreamHistory } from "./stream-history.js";
-import { decodeEntry, encodeEntry, type StreamEntry, type StreamLink } from "./stream-link.js";
+import {
+  type Confirmation,
+  decodeEntry,
+  encodeEntry,
+  type StreamEntry,
+  type StreamLink,
+} from "./stream-link.js";
 
 /** How often a node compares its copies with the database, or tries a database that has failed. */
 const POLL_MS = 500;
@@ -59,10 +63,6 @@ export class PolledHistory extends StreamHistory {
     this.#host = host;
     this.#state = { kind: "up", link: this.#createLink() };
     this.#cancelPoll = host.clock.after(POLL_MS, () => void this.#poll());
-  }
-
-  get handoverMark(): HandoverMark {
-    return this.#log.handoverMark;
   }
 
   protected get link(): StreamLink | undefined {
@@ -139,7 +139,7 @@ export class PolledHistory extends StreamHistory {
     if (copy !== undefined) this.#followed.get(stream)?.order.add(entry, copy);
   }
 
-  async #append(stream: string, id: string, data: Buffer): Promise<Position> {
+  async #append(stream: string, id: string, data: Buffer): Promise<Confirmation> {
     const appending = this.#log.append(stream, id, data);
     this.#appends.add(appending);
 
@@ -147,7 +147,7 @@ export class PolledHistory extends StreamHistory {
       const { position, entry } = await appending;
       if (entry === undefined) this.streams.get(stream)?.compare(position);
       else this.#announce(stream, entry);
-      return position;
+      return { position, isNew: entry !== undefined };
     } finally {
       this.#appends.delete(appending);
     }

@@ -3,7 +3,7 @@ import { isGap } from "../log/gaps.js";
 import type { MessageLog } from "../log/message-log.js";
 import { parseSince } from "../log/replay.js";
 import type { Retention } from "../log/retention.js";
-import { formatPosition, LATEST, type Position } from "../position.js";
+import { formatPosition, isSamePosition, LATEST, type Position } from "../position.js";
 import type { HistoryListener } from "../store.js";
 import { positionMs, type StreamEntry, type StreamLink, type StreamPage } from "./stream-link.js";
 import { StreamPushes } from "./stream-pushes.js";
@@ -19,10 +19,6 @@ export interface StreamContext {
   nowMs(): number;
   /** The server refuses an operation. It is tried again. */
   onRefused(operation: string, reason: string): void;
-}
-
-function isSame(a: Position, b: Position): boolean {
-  return a.epoch === b.epoch && a.offset === b.offset;
 }
 
 function positionBefore({ before, at }: StreamEntry): Position {
@@ -135,10 +131,10 @@ export class StreamCopy {
     });
   }
 
-  /** Resolves when the server has the message, and it was delivered here if the topic is open. */
-  append(id: string, data: Buffer, deadlineMs: number): Promise<void> {
+  /** Resolves when the server has the message, and it was delivered here if the topic is open. False: it had the id already. */
+  append(id: string, data: Buffer, deadlineMs: number): Promise<boolean> {
     // The server can have lost the id.
-    if (this.log?.has(id)) return Promise.resolve();
+    if (this.log?.has(id)) return Promise.resolve(false);
 
     const link = this.#context.link();
     // An open topic reads its stream first.
@@ -245,7 +241,7 @@ export class StreamCopy {
     const after = this.log?.last.offset;
     const page = await link.read(this.#name, after);
 
-    if (this.log !== undefined && isSame(this.log.last, startOf(page))) {
+    if (this.log !== undefined && isSamePosition(this.log.last, startOf(page))) {
       for (const entry of page.entries) this.#accept(entry);
       return;
     }
@@ -260,7 +256,7 @@ export class StreamCopy {
     const { retention, listener } = this.#context;
     const previous = this.log;
     const start = startOf(page);
-    const log = retention.createLog(start, []);
+    const log = retention.createLog(start);
 
     if (previous === undefined) {
       this.#setLog(log);
@@ -290,7 +286,7 @@ export class StreamCopy {
   #accept(entry: StreamEntry): boolean {
     const { log } = this;
     if (log === undefined) return !this.#isOpen;
-    if (!isSame(log.last, positionBefore(entry))) return log.contains(entry.at);
+    if (!isSamePosition(log.last, positionBefore(entry))) return log.contains(entry.at);
 
     this.#append(log, entry);
     this.#deliver(entry);

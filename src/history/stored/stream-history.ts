@@ -73,10 +73,6 @@ export abstract class StreamHistory implements HistoryStore {
     return this.#context.retention.bytes;
   }
 
-  isOpen(topic: string): boolean {
-    return this.streams.get(this.#settings.nameOf(topic))?.isUsed === true;
-  }
-
   open(topic: string): void {
     this.#streamOf(topic).open();
   }
@@ -85,7 +81,7 @@ export abstract class StreamHistory implements HistoryStore {
     this.#streamOf(topic).close();
   }
 
-  async append(topic: string, { id, data }: KeptMessage): Promise<void> {
+  async append(topic: string, { id, data }: KeptMessage): Promise<boolean> {
     const { server, sizes, clock, limits } = this.#settings;
     const { messageBytesMax, queueBytesMax } = sizes;
     if (data.length > messageBytesMax)
@@ -104,7 +100,7 @@ export abstract class StreamHistory implements HistoryStore {
 
     this.#waitingBytes += data.length;
     try {
-      await this.#streamOf(topic).append(id, bytes, deadlineMs);
+      return await this.#streamOf(topic).append(id, bytes, deadlineMs);
     } finally {
       this.#waitingBytes -= data.length;
     }
@@ -118,12 +114,8 @@ export abstract class StreamHistory implements HistoryStore {
     return readAcrossGaps(this.#streamOf(topic).log, since);
   }
 
-  has(topic: string, id: string): boolean {
-    return this.#streamOf(topic).log?.has(id) === true;
-  }
-
-  erase(topic: string): Promise<void> {
-    return this.append(topic, createTombstone(this.#settings.random));
+  async erase(topic: string): Promise<void> {
+    await this.append(topic, createTombstone(this.#settings.random));
   }
 
   async stop(): Promise<void> {

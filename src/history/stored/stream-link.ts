@@ -18,6 +18,14 @@ export interface StreamPage {
   readonly entries: readonly StreamEntry[];
 }
 
+/** The server has a message. */
+export interface Confirmation {
+  /** At or after the message. */
+  readonly position: Position;
+  /** False if the stream had the id already. */
+  readonly isNew: boolean;
+}
+
 /** One connection to a server that orders and stores the messages of topics. After a failure, another link takes its place. */
 export interface StreamLink {
   /** Resolves when new entries of the stream are passed to the history. Rejects if the server refuses that, or the link is lost. */
@@ -25,11 +33,8 @@ export interface StreamLink {
   unfollow(stream: string): void;
   /** Reads the entries after an offset, or all that a client can ask for. Where the server may have lost some, the stream has a gap. */
   read(stream: string, after?: number): Promise<StreamPage>;
-  /**
-   * Appends a message, unless the stream has its id. MUST keep the order of the calls. Returns a position at or after the message. A
-   * tombstone MUST remove the data before it.
-   */
-  append(stream: string, id: string, data: Buffer): Promise<Position>;
+  /** Appends a message, unless the stream has its id. MUST keep the order of the calls. A tombstone MUST remove the data before it. */
+  append(stream: string, id: string, data: Buffer): Promise<Confirmation>;
   /** Whether an error concerns only its request, so that the link can stay. */
   isRefusal(error: unknown): boolean;
   lose(reason: string): void;

@@ -1,24 +1,24 @@
 import { plainReasonOf, reasonOf } from "../../shared/connect-error.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Position } from "../position.js";
-import type { StreamLink } from "./stream-link.js";
+import type { Confirmation, StreamLink } from "./stream-link.js";
 
 interface Push {
   readonly data: Buffer;
   readonly deadlineMs: number;
-  readonly answered: Promise<void>;
-  readonly answer: (error?: Error) => void;
+  readonly answered: Promise<boolean>;
+  readonly answer: (outcome: boolean | Error) => void;
   /** The link that it was sent with. */
   link: StreamLink | undefined;
-  /** That link has confirmed that the stream has the message, at this position or before it. */
-  confirmedAt: Position | undefined;
+  /** From that link. */
+  confirmation: Confirmation | undefined;
 }
 
 /** What the pushes need from their stream. */
 interface PushTarget {
   readonly topic: string;
   readonly server: string;
-  append(link: StreamLink, id: string, data: Buffer): Promise<Position>;
+  append(link: StreamLink, id: string, data: Buffer): Promise<Confirmation>;
   /** Whether the subscribers of this node have the stream up to a position. */
   isDelivered(position: Position): boolean;
 }
@@ -39,16 +39,16 @@ export class StreamPushes {
     return this.#pushes.size === 0;
   }
 
-  /** Resolves when the server has the message, and it was delivered here. It is sent at once if earlier ones took the `current` link. */
-  add(id: string, data: Buffer, deadlineMs: number, current: StreamLink | undefined): Promise<void> {
+  /** Resolves like `StreamCopy.append`. The message is sent at once if earlier ones took the `current` link. */
+  add(id: string, data: Buffer, deadlineMs: number, current: StreamLink | undefined): Promise<boolean> {
     const known = this.#pushes.get(id);
-    if (known !== undefined) return known.answered;
+    if (known !== undefined) return known.answered.then(() => false);
 
-    let answer = (_error?: Error): void => {};
-    const answered = new Promise<void>((resolve, reject) => {
-      answer = (error) => (error === undefined ? resolve() : reject(error));
+    let answer: Push["answer"] = () => {};
+    const answered = new Promise<boolean>((resolve, reject) => {
+      answer = (outcome) => (typeof outcome === "boolean" ? resolve(outcome) : reject(outcome));
     });
-    const push: Push = { data, deadlineMs, answered, answer, link: undefined, confirmedAt: undefined };
+    const push: Push = { data, deadlineMs, answered, answer, link: undefined, confirmation: undefined };
     this.#pushes.set(id, push);
 
     if (current !== undefined && current === this.#link) void this.#send(current, id, push);
@@ -70,11 +70,11 @@ export class StreamPushes {
 
   /** Resolves the pushes that the server has, if they were delivered here. Replies arrive in the order of the pushes. */
   answerDelivered(): void {
-    for (const [id, { confirmedAt, answer }] of this.#pushes) {
-      if (confirmedAt === undefined || !this.#target.isDelivered(confirmedAt)) return;
+    for (const [id, { confirmation, answer }] of this.#pushes) {
+      if (confirmation === undefined || !this.#target.isDelivered(confirmation.position)) return;
 
       this.#pushes.delete(id);
-      answer();
+      answer(confirmation.isNew);
     }
   }
 
@@ -96,11 +96,11 @@ export class StreamPushes {
 
   async #send(link: StreamLink, id: string, push: Push): Promise<void> {
     push.link = link;
-    push.confirmedAt = undefined;
+    push.confirmation = undefined;
 
     try {
-      const position = await this.#target.append(link, id, push.data);
-      if (push.link === link) push.confirmedAt = position;
+      const confirmation = await this.#target.append(link, id, push.data);
+      if (push.link === link) push.confirmation = confirmation;
     } catch (error) {
       if (!link.isRefusal(error)) {
         link.lose(reasonOf(error));

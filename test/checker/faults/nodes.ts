@@ -29,19 +29,14 @@ export const kill: Fault = {
   },
 };
 
-/** Without a store the history is lost. Clients must then be told. */
 async function restartAll(scene: Scene, downMs: number): Promise<void> {
-  const { cluster, services, journal } = scene;
-  const killedAtMs = Date.now();
+  const { cluster, journal } = scene;
   const { nodes } = cluster;
 
   await Promise.all(nodes.map((node) => cluster.kill(node)));
   await lasting(downMs);
   journal.outageEndsMs.push(Date.now());
   await cluster.startTogether(nodes.map((node) => successorOf(node, scene)));
-
-  const isStored = [...services.values()].some(({ storesHistory }) => storesHistory);
-  if (!isStored) journal.excuse("all nodes were killed", killedAtMs);
 }
 
 export const killAll: Fault = {

@@ -58,7 +58,7 @@ export const split: Fault = {
 
 /** Separates nodes from the others, or from the broker, until both sides have given each other up. */
 export async function splitOff(
-  { network, journal, services, random }: Scene,
+  { network, journal, random }: Scene,
   apart: readonly NodeProcess[],
 ): Promise<void> {
   const names = apart.map(({ name }) => name);
@@ -72,8 +72,4 @@ export async function splitOff(
   heal();
   journal.separated(apart, beganAtMs);
   journal.note("the split ends");
-
-  // Each side has continued the history alone.
-  const isStored = [...services.values()].some(({ storesHistory }) => storesHistory);
-  if (!isStored) journal.excuse("the network was split", beganAtMs);
 }

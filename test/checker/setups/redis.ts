@@ -20,8 +20,6 @@ export const redis: Setup = {
     }
 
     return {
-      storesHistory: true,
-
       async partsFor(node) {
         return { redis: { port: await network.route({ from: node, to: "broker" }, broker.port) } };
       },

@@ -40,7 +40,7 @@ const files: Setup = {
       async restart(downMs) {
         journal.note(`take the folder of the store away for ${downMs} ms`);
         journal.storeStopsFor(downMs);
-        // Nodes without rooms have not created it.
+        // Nodes that keep nothing there have not created it.
         mkdirSync(folder, { recursive: true });
         renameSync(folder, elsewhere);
         await lasting(downMs);
@@ -61,7 +61,6 @@ export const postgresStore: Setup = {
     const server = await postgresOf(stage);
 
     return {
-      storesHistory: true,
       partsFor: async (node) => ({
         "postgres-store": { url: await server.urlThrough(stage.storeNetwork, { from: node, to: "store" }) },
       }),
@@ -84,7 +83,6 @@ const redis: Setup = {
     atEnd(() => broker.end());
 
     return {
-      storesHistory: true,
       partsFor: async (node) => ({
         "redis-store": { port: await storeNetwork.route({ from: node, to: "store" }, broker.port) },
       }),
@@ -102,7 +100,6 @@ const nats: Setup = {
     atEnd(() => broker.end());
 
     return {
-      storesHistory: true,
       partsFor: async (node) => ({
         "nats-store": { port: await storeNetwork.route({ from: node, to: "store" }, broker.port) },
       }),

@@ -1,6 +1,10 @@
 /** The history of two users on the brokers. `test/history/two-users.test.ts` has the same tests on the mesh. */
 
-import { channel, createEndpoint, type PubSubAdapter, socket } from "simurgh";
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { channel, createEndpoint, fileStore, type PubSubAdapter, socket } from "simurgh";
 import { nats } from "simurgh/nats";
 import { redis } from "simurgh/redis";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
@@ -8,7 +12,6 @@ import { silentLogger } from "../../../src/system/logger.js";
 import { application, describeHistoryOfUsers, linked, useTwoNodes } from "../../support/auth/two-users.js";
 import { type Broker, startNats, startRedis } from "../../support/brokers/brokers.js";
 import type { Listening } from "../../support/channels/endpoints.js";
-import { topicLedBy } from "../../support/history/topic-leader.js";
 import { Relay } from "../../support/relay.js";
 import { requireServer } from "../../support/servers.js";
 
@@ -27,11 +30,15 @@ const engines = [
   },
 ];
 
+const folder = mkdtempSync(join(tmpdir(), "simurgh-history-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
 async function startNode(pubsub: PubSubAdapter, name?: string): Promise<Listening> {
   const endpoint = createEndpoint({
     ...(name !== undefined && { name }),
     sockets: application({ channel, socket }),
     pubsub,
+    store: fileStore({ folder }),
     logger: silentLogger,
   });
   const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
@@ -63,7 +70,7 @@ for (const { name, server, startBroker, connect } of engines) {
         ] as const);
         onTestFinished(async () => void (await Promise.all([early.endpoint.stop(), late.endpoint.stop()])));
 
-        const topic = topicLedBy("late", ["early", "late"]);
+        const topic = `room:${randomUUID()}`;
         const ada = await cluster.enter(early, { user: "ada" }, topic);
         await cluster.enter(late, {}, topic);
 

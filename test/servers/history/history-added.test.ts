@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import type * as main from "../../../src/index.js";
 import { silentLogger } from "../../../src/system/logger.js";
 import { startNats, startRedis } from "../../support/brokers/brokers.js";
+import { newFolder } from "../../support/history/file-history.js";
 import { ResumingClient } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
 import { lastRelease, loadRelease, type Release } from "../../support/releases/releases.js";
@@ -40,8 +41,12 @@ const engines: Readonly<Record<string, () => Promise<Engine>>> = {
   },
 };
 
+/** The store of each cluster. */
+const folders = new WeakMap<Engine, string>();
+
 /** Starts a node whose rooms keep `new_msg`, or one that keeps nothing, or only the events of other channels. */
 async function startNode(name: string, code: Release, engine: Engine, keeps: "rooms" | "halls" | "nothing") {
+  folders.set(engine, folders.get(engine) ?? newFolder());
   const channelOf = (isKept: boolean) => {
     const plain = code.channel<{ new_msg: object }>();
     // Both have the same methods.
@@ -60,6 +65,7 @@ async function startNode(name: string, code: Release, engine: Engine, keeps: "ro
     logger: silentLogger,
     sockets: { "/socket": app },
     pubsub: await engine(code),
+    store: code.fileStore({ folder: folders.get(engine) }),
   });
   onTestFinished(() => endpoint.stop());
   const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
@@ -90,7 +96,7 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)(
         const reader = connect("reader", (await startNode("old", before, engine, keeps)).port);
         await until(() => reader.isJoined, "the client of the old node has joined");
 
-        // The second new node has a partner for its history at once, and may not have heard of the old node yet.
+        // A new node may not have heard of the old node yet.
         const numbers = Array.from({ length: 10 }, (_, at) => at + 1);
         for (const node of ["first", "second"]) {
           const writer = connect(node, (await startNode(node, thisRelease, engine, "rooms")).port);

@@ -1,33 +1,17 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { build } from "esbuild";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { root } from "../../support/package/installed-package.js";
+import { describe, expect, test } from "vitest";
 import { fixture, startProgram } from "../../support/program.js";
 
 interface Measured {
-  /** Bytes by which the memory of two nodes has grown. */
+  /** Bytes by which the memory of the process has grown. */
   readonly used: number;
-  /** Bytes that they count towards `nodeBytes`. */
+  /** Bytes that it counts towards `nodeBytes`. */
   readonly counted: number;
-  /** How many messages of the last topic each node can replay, up to one. */
-  readonly latest: readonly number[];
+  /** How many messages of the last topic it can replay, up to one. */
+  readonly latest: number;
 }
-
-const folder = mkdtempSync(join(tmpdir(), "simurgh-history-"));
-/** The package does not export this class. */
-const store = join(folder, "memory-history.mjs");
-beforeAll(async () => {
-  const entryPoints = [join(root, "src/history/replicated/memory-history.ts")];
-  await build({ entryPoints, outfile: store, bundle: true, platform: "node", format: "esm" });
-});
-afterAll(() => rmSync(folder, { recursive: true }));
 
 async function measure(topics: number, messages: number, nodeBytes: number): Promise<Measured> {
   const program = startProgram(process.execPath, ["--expose-gc", fixture("history-memory.mjs")], {
-    STORE: pathToFileURL(store).href,
     TOPICS: String(topics),
     MESSAGES: String(messages),
     NODE_BYTES: String(nodeBytes),
@@ -46,10 +30,10 @@ describe("history.nodeBytes", () => {
     expect(used / counted).toBeLessThan(1.2);
   });
 
-  test("limits the memory of nodes with a topic for each order, and keeps the newest orders", async () => {
+  test("limits the memory of a node with a topic for each order, and keeps the newest orders", async () => {
     const nodeBytes = 6_000_000;
     const { used, latest } = await measure(12_000, 1, nodeBytes);
-    expect(used / 2).toBeLessThan(1.3 * nodeBytes);
-    expect(latest).toEqual([1, 1]);
+    expect(used).toBeLessThan(1.3 * nodeBytes);
+    expect(latest).toBe(1);
   });
 });

@@ -3,7 +3,6 @@ import { nats } from "../../../src/adapters/nats/nats-engine.js";
 import { startNats } from "../../support/brokers/brokers.js";
 import { startFleet } from "../../support/fleet/fleet.js";
 import { useHistoryNodes } from "../../support/history/history-nodes.js";
-import { historyStartCases } from "../../support/history/history-start-cases.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
 import { Relay } from "../../support/relay.js";
@@ -13,10 +12,6 @@ import { until } from "../../support/wait.js";
 const server = requireServer("nats-server");
 /** Kills of nodes and of the NATS server. More of them find rarer faults. */
 const rounds = Number(process.env.HISTORY_ROUNDS ?? 1);
-
-describe.skipIf(server.missing)("as soon as three nodes on NATS are ready", () => {
-  historyStartCases(() => startNats(server));
-});
 
 describe.skipIf(server.missing)("a topic with history on NATS", () => {
   const { startBusy, ends } = useHistoryNodes();
@@ -51,8 +46,7 @@ describe.skipIf(server.missing)("a topic with history on NATS", () => {
       relay.cut();
       await untilAnswered();
     }
-    // If the servers need several seconds, both sides work alone, and the clients are told.
-    await check();
+    expect(await check()).toEqual([]);
   });
 
   test("neither loses nor repeats an answered push when nodes are killed", async () => {

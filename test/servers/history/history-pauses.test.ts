@@ -1,5 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { startNats } from "../../support/brokers/brokers.js";
+import { newFolder } from "../../support/history/file-history.js";
 import { startHistoryProcess } from "../../support/history/history-processes.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
@@ -8,7 +9,6 @@ import { until } from "../../support/wait.js";
 
 const natsServer = requireServer("nats-server");
 
-/** Enough topics for each node to lead some of them. */
 const topics = Array.from({ length: 6 }, (_, at) => `room:${at + 1}`);
 
 async function startNodes(engine: "the mesh" | "NATS") {
@@ -19,8 +19,9 @@ async function startNodes(engine: "the mesh" | "NATS") {
   const shared = broker
     ? { NATS: `127.0.0.1:${broker.port}` }
     : { PEERS: ports.map((port) => `127.0.0.1:${port}`).join() };
+  const FOLDER = newFolder();
   const start = (at: number) =>
-    startHistoryProcess(`n${at + 1}`, { ...shared, MESH_PORT: String(ports[at]) });
+    startHistoryProcess(`n${at + 1}`, { ...shared, FOLDER, MESH_PORT: String(ports[at]) });
   return Promise.all([start(0), start(1), start(2)]);
 }
 
@@ -54,7 +55,7 @@ describe.for(["the mesh", "NATS"] as const)("three nodes on %s", (engine) => {
       n2.signal("SIGSTOP");
       await untilAnswered("without n2");
 
-      // The length of this fault is part of the case: longer than the second that a last node waits, too short to lose the links.
+      // The length of this fault is part of the case: too short to lose the links.
       n1.signal("SIGSTOP");
       n2.signal("SIGCONT");
       const resumesAtMs = performance.now() + 1_200;

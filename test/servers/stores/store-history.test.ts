@@ -1,11 +1,17 @@
+import { fileStore } from "simurgh";
 import { natsStore } from "simurgh/nats";
 import { installSql, postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
+import { historyStoreCases } from "simurgh/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Broker, durableRedis, startRedis } from "../../support/brokers/brokers.js";
 import { startJetStream } from "../../support/brokers/jetstream.js";
+import { startRedisCluster } from "../../support/brokers/redis-cluster.js";
+import { newFolder } from "../../support/history/file-history.js";
 import {
-  addInRollingDeploy,
+  deployFromLastRelease,
+  historiesOf,
+  pushThrough,
   testLostNotices,
   testStoreHistory,
 } from "../../support/history/store-history.js";
@@ -32,6 +38,35 @@ describe.skipIf(redisServer.missing)("the history in the store Redis", () => {
   testStoreHistory({
     createStore: (prefix) => redisStore({ url: `redis://127.0.0.1:${server.port}`, prefix }),
     crash: () => crash(server),
+  });
+});
+
+describe.skipIf(redisServer.missing)("the history in a Redis Cluster", () => {
+  it("is kept at whichever server a node is given, and can be erased", async () => {
+    const servers = await startRedisCluster(redisServer, 3);
+    const storeAt = (at: number, prefix: string) =>
+      redisStore({ url: `redis://127.0.0.1:${servers[at % 3]?.port}`, prefix });
+
+    for (const [at, { run }] of historyStoreCases(
+      historiesOf(() => storeAt(0, newPrefix()), false),
+    ).entries())
+      await run().catch((cause: unknown) => expect.fail(`case ${at}: ${cause}`));
+
+    const prefix = newPrefix();
+    await pushThrough(storeAt(1, prefix), async () => {});
+    const listener = { deliver() {}, missed() {} };
+    const kept = async () => {
+      const [history = expect.fail()] = await historiesOf(() => storeAt(2, prefix), false)([listener]);
+      history.open("room:1");
+      await history.resume("room:1");
+      const { messages } = history.replay("room:1", "-5");
+      await history.stop();
+      return messages.length;
+    };
+
+    expect(await kept()).toBe(5);
+    await storeAt(0, prefix).eraseHistory?.("room:1");
+    expect(await kept()).toBe(0);
   });
 });
 
@@ -81,28 +116,25 @@ describe.skipIf(redisServer.missing || natsServer.missing)(
       return () => Promise.all(brokers.map((broker) => broker.end()));
     });
 
-    const missed = { from: "onNew", n: 4 };
-
-    it("gets the store NATS in a rolling deploy on NATS", async () => {
-      const options = { servers, prefix: newPrefix() };
-      expect(await addInRollingDeploy(natsStore(options), (code) => code.nats(options))).toEqual([
-        "told",
-        missed,
-      ]);
-    });
-
-    it("gets the store NATS in a rolling deploy on Redis", async () => {
+    it.each([
+      ["nats", "no store", "refused"],
+      ["nats", "a new store", "refused"],
+      ["nats", "its store", "deployed"],
+      ["redis", "no store", "deployed"],
+      ["redis", "files", "deployed"],
+      ["redis", "a new store", "refused"],
+      ["redis", "its store", "deployed"],
+    ])("on %s, with %s, is %s", async (engine, kind, outcome) => {
       const prefix = newPrefix();
-      const store = natsStore({ servers, prefix });
-      expect(await addInRollingDeploy(store, (code) => code.redis({ url, prefix }))).toEqual([
-        "told",
-        missed,
-      ]);
-    });
+      const onServer = kind === "no store" ? undefined : natsStore({ servers, prefix });
+      const store = kind === "files" ? fileStore({ folder: newFolder() }) : onServer;
 
-    it("keeps its history if the store has the streams of the engine", async () => {
-      const options = { url, prefix: newPrefix() };
-      expect(await addInRollingDeploy(redisStore(options), (code) => code.redis(options))).toEqual([missed]);
+      const received = await deployFromLastRelease(store, {
+        isOldInStore: kind === "its store",
+        createEngine: (code) =>
+          engine === "nats" ? code.nats({ servers, prefix }) : code.redis({ url, prefix }),
+      });
+      expect(received).toEqual(outcome === "refused" ? "refused" : [{ from: "onNew", n: 4 }]);
     });
   },
 );

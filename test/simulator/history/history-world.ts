@@ -1,7 +1,6 @@
-import { MemoryHistory, stopMs } from "../../../src/history/replicated/memory-history.js";
+import { ModelDatabase } from "../../support/history/model-database.js";
 import { Prng } from "../../support/prng.js";
 import { Faults } from "./faults.js";
-import { NodeLink, Pipe } from "./links.js";
 import { BrokenPromise, HistoryPromises } from "./promises.js";
 import type { Session } from "./session.js";
 import { SimClient, type SimPush } from "./sim-client.js";
@@ -11,8 +10,6 @@ import { nothing, type Spoil } from "./spoil.js";
 export interface HistoryRun {
   readonly seed: number;
   readonly spoil?: Spoil;
-  /** The store that a node runs. Default: that of this version. */
-  readonly storeOf?: (nodeName: string) => typeof MemoryHistory;
   readonly print?: (line: string) => void;
 }
 
@@ -25,12 +22,7 @@ export interface HistoryResult {
   readonly missed: number;
 }
 
-type Separation = (a: SimNode, b: SimNode) => boolean;
-
 const stepMs = 50;
-
-/** The longest time until two running nodes are linked. */
-const linkMsMax = 1_500;
 
 /** The maximum number of deliveries in one step. Correct runs need fewer. */
 const deliveriesMax = 20_000;
@@ -42,27 +34,29 @@ export class HistoryWorld {
   readonly messagesMax: number;
   readonly random: Prng;
   readonly spoil: Spoil;
-  readonly storeOf: (nodeName: string) => typeof MemoryHistory;
-  readonly links = new Set<NodeLink>();
+  readonly database = new ModelDatabase();
+  /** Checks that came up in a promise's callback, where a violation couldn't be thrown. */
+  readonly failures: (() => void)[] = [];
   readonly sessions = new Set<Session>();
   readonly pushes = new Map<string, SimPush>();
   readonly promises = new HistoryPromises(this);
   readonly clients: SimClient[];
   nowMs = 10_000;
   nodes: SimNode[] = [];
+  /** These nodes are split from the others. */
+  side = new Set<SimNode>();
   readonly #print: ((line: string) => void) | undefined;
   readonly #faults: Faults;
-  /** When each pair of nodes without a link gets one. */
-  readonly #linkAtMs = new Map<string, number>();
   #scheduled: { readonly atMs: number; readonly action: () => void }[] = [];
-  #isSeparated: Separation | undefined;
+  /** The chance that the engine loses a notice. */
+  readonly #lossRate: number;
   #started = 0;
 
-  constructor({ seed, spoil = nothing, storeOf = () => MemoryHistory, print }: HistoryRun) {
+  constructor({ seed, spoil = nothing, print }: HistoryRun) {
     this.random = new Prng(seed, "history");
     this.#print = print;
     this.spoil = spoil;
-    this.storeOf = storeOf;
+    this.#lossRate = this.pick([0, 0.01, 0.3]) ?? 0;
     this.messagesMax = this.pick([40, 1_000, 1_000]) ?? 1_000;
 
     this.#faults = new Faults(this);
@@ -98,7 +92,7 @@ export class HistoryWorld {
 
   /** The nodes that accept clients. */
   get staying(): SimNode[] {
-    return this.nodes.filter(({ isReady, isLeaving }) => isReady && !isLeaving);
+    return this.nodes.filter(({ isLeaving }) => !isLeaving);
   }
 
   // ---- for faults
@@ -107,8 +101,8 @@ export class HistoryWorld {
     this.#scheduled.push({ atMs, action });
   }
 
-  /** Starts a node. Names are random, because they decide which node leads. */
-  start(name = `n${this.#started}${this.between(0, 1_295).toString(36)}`): SimNode {
+  start(): SimNode {
+    const name = `n${this.#started}`;
     this.log(() => `start ${name}`);
     const node = new SimNode(this, name);
     this.nodes.push(node);
@@ -118,45 +112,40 @@ export class HistoryWorld {
 
   /** A node closes its clients and begins to stop. */
   leave(node: SimNode): void {
-    if (!node.isRunning) {
-      this.at(node.resumesAtMs, () => this.leave(node));
-      return;
-    }
-
     this.log(() => `leave ${node.name}`);
-    node.leftAtMs = this.nowMs;
+    node.isLeaving = true;
     for (const session of [...node.sessions]) session.close();
-    node.history.leave();
+    void node.history.stop().then(() => this.end(node, "stop"));
   }
 
   end(node: SimNode, how: "stop" | "crash"): void {
     this.log(() => `${how} ${node.name}`);
     node.state = "ended";
+    node.loseDatabase(0);
     this.nodes = this.nodes.filter((other) => other !== node);
 
-    for (const link of node.links.values()) link.cut(how === "stop" ? node : undefined);
     for (const session of [...node.sessions]) session.close(this.between(0, session.down.length));
   }
 
-  /** Cuts the links between some nodes, until it is called with undefined. */
-  block(isSeparated: Separation | undefined): void {
-    this.#isSeparated = isSeparated;
-    for (const link of this.links) if (isSeparated?.(...link.ends)) link.cut();
+  publish(from: SimNode, notice: Uint8Array): void {
+    for (const to of this.nodes) {
+      const isLost = this.side.has(from) !== this.side.has(to) || this.chance(this.#lossRate);
+      if (to !== from && !isLost) to.notices.set(from, [...(to.notices.get(from) ?? []), notice]);
+    }
   }
 
   // ---- running
 
-  run(): HistoryResult {
+  async run(): Promise<HistoryResult> {
     let violation: string | undefined;
     try {
       const faultsUntilMs = this.nowMs + this.between(10_000, 45_000);
-      while (this.nowMs < faultsUntilMs || this.#faults.isActive) {
-        this.promises.check(this.nowMs < faultsUntilMs + 120_000, () => "a fault does not end");
-        this.#faults.step(this.nowMs < faultsUntilMs);
-        this.#step();
+      while (this.nowMs < faultsUntilMs) {
+        this.#faults.step();
+        await this.#step();
         for (const client of this.clients) client.act();
       }
-      this.#finish();
+      await this.#finish();
     } catch (cause) {
       if (!(cause instanceof BrokenPromise)) throw cause;
       violation = cause.message;
@@ -165,38 +154,36 @@ export class HistoryWorld {
     return { violation, pushes: this.pushes.size, nodes: this.#started, missed: this.promises.missed };
   }
 
-  #finish(): void {
+  async #finish(): Promise<void> {
     this.log(() => "no more faults");
     const endedAtMs = this.nowMs;
     const isDone = ({ isJoined, unanswered }: SimClient) => isJoined && unanswered.length === 0;
 
-    while (this.nowMs < endedAtMs + 9_000 || !this.clients.every(isDone)) {
-      this.promises.check(this.nowMs < endedAtMs + 20_000, () => "does not settle");
+    // The longest fault lasts 12 s.
+    for (let quietMs = 0; quietMs < 2_000; ) {
+      this.promises.check(this.nowMs < endedAtMs + 25_000, () => "does not settle");
       for (const client of this.clients) if (client.session === undefined) client.connect();
-      this.#step();
+      await this.#step();
+      quietMs = this.nowMs > endedAtMs + 12_000 && this.clients.every(isDone) ? quietMs + stepMs : 0;
     }
-    while (this.#deliver());
+    while (await this.#deliver());
     this.promises.onEnd();
   }
 
-  #step(): void {
+  async #step(): Promise<void> {
     this.nowMs += stepMs;
-    for (const node of this.nodes) if (!node.isRunning && this.nowMs >= node.resumesAtMs) node.resume();
+    for (const node of this.nodes) if (this.nowMs >= node.resumesAtMs) node.state = "running";
     this.#runScheduled();
-    this.#link();
 
-    for (const node of this.nodes) {
-      if (!node.isRunning) continue;
-      node.step();
-      if (this.#mayStop(node)) this.end(node, "stop");
-    }
+    for (const node of this.nodes) if (node.isRunning) node.clock.runDueTimers();
+    await this.#settle();
 
-    // Most steps end with frames in transit, so that the next fault finds the nodes in the middle of an exchange.
+    // Most steps end with messages in transit, so that the next fault finds the nodes in the middle of an exchange.
     let deliveries = 0;
-    while (this.chance(0.93) && this.#deliver()) deliveries++;
+    while (this.chance(0.93) && (await this.#deliver())) deliveries++;
     if (this.chance(0.6)) return;
-    while (this.#deliver())
-      this.promises.check(++deliveries < deliveriesMax, () => "does not stop sending frames");
+    while (await this.#deliver())
+      this.promises.check(++deliveries < deliveriesMax, () => "does not stop sending requests");
   }
 
   #runScheduled(): void {
@@ -205,51 +192,40 @@ export class HistoryWorld {
     for (const { action } of due) action();
   }
 
-  #mayStop({ leftAtMs, history }: SimNode): boolean {
-    if (leftAtMs === undefined) return false;
-    return history.canStop || !this.spoil.waitsForHandover || this.nowMs >= leftAtMs + stopMs;
+  /** Lets all promises run. */
+  async #settle(): Promise<void> {
+    await new Promise((resolve) => process.nextTick(resolve));
+    for (const check of this.failures.splice(0)) check();
   }
 
-  /** Each pair of nodes is linked after a delay of its own, when both run and have noticed the loss of their last link. */
-  #link(): void {
-    for (const [at, a] of this.nodes.entries()) {
-      for (const b of this.nodes.slice(at + 1)) {
-        if (a.links.get(b.name)?.isCut === false || this.#isSeparated?.(a, b)) continue;
+  /** Delivers the first message of a random queue. Resolves with false when nothing can be delivered. */
+  async #deliver(): Promise<boolean> {
+    const deliveries = this.nodes.flatMap((node) => this.#deliveriesOf(node));
+    for (const session of this.sessions)
+      if (session.canDeliver) deliveries.push(() => this.#deliverMessage(session));
 
-        const pair = `${a.name} ${b.name}`;
-        const canLink = a.isRunning && b.isRunning && !a.links.has(b.name) && !b.links.has(a.name);
-        if (!canLink) continue;
-
-        const atMs =
-          this.#linkAtMs.get(pair) ?? this.nowMs + this.between(0, this.chance(0.3) ? linkMsMax : 100);
-        this.#linkAtMs.set(pair, atMs);
-        if (this.nowMs < atMs) continue;
-
-        this.#linkAtMs.delete(pair);
-        new NodeLink(this, a, b);
-      }
-    }
-  }
-
-  /** Delivers the first message of a random queue. Returns false when nothing can be delivered. */
-  #deliver(): boolean {
-    const waiting: (Pipe | Session)[] = [];
-    for (const { pipes } of this.links)
-      for (const pipe of pipes) if (pipe.canDeliver(this.nowMs)) waiting.push(pipe);
-    for (const session of this.sessions) if (session.canDeliver) waiting.push(session);
-
-    const chosen = this.pick(waiting);
-    if (chosen instanceof Pipe) this.#deliverFrame(chosen);
-    else if (chosen !== undefined) this.#deliverMessage(chosen);
+    const chosen = this.pick(deliveries);
+    chosen?.();
+    await this.#settle();
     return chosen !== undefined;
   }
 
-  #deliverFrame({ queue, link, from, to }: Pipe): void {
-    const event = queue.shift();
-    const isOver =
-      link.isCut && link.pipes.every((pipe) => pipe.queue.length === 0 || pipe.to.state === "ended");
-    if (isOver) this.links.delete(link);
-    if (event !== undefined) to.receive(from.name, event);
+  #deliveriesOf(node: SimNode): (() => void)[] {
+    const { requests, answers, notices } = node;
+    const deliveries: (() => void)[] = [];
+    if (requests.length > 0 && !node.isBroken) deliveries.push(() => requests.shift()?.run());
+    if (!node.isRunning) return deliveries;
+
+    if (answers.length > 0) deliveries.push(() => node.readAnswer());
+    for (const [from, [notice, ...later]] of notices) {
+      if (notice === undefined) continue;
+
+      deliveries.push(() => {
+        notices.set(from, later);
+        node.receiveNotice?.(notice);
+      });
+    }
+    return deliveries;
   }
 
   #deliverMessage(session: Session): void {

@@ -1,28 +1,26 @@
 import { parsePosition } from "../../../src/history/position.js";
 import type { HistoryWorld } from "./history-world.js";
 import type { SimClient, SimPush } from "./sim-client.js";
+import { topic } from "./sim-node.js";
 
 /** A violation of a guarantee. */
 export class BrokenPromise extends Error {}
 
-/** The time after a split in which the nodes are linked again, and compare their logs. */
-const reunionMs = 8_000;
+/** The time after a loss in which all nodes have noticed it, although they may be paused or cut off. */
+const noticeMs = 25_000;
 
-/** A push may wait for 10 s. After a longer pause of its own node, the rest is too short for busy nodes to answer. */
-const ownPauseMsMax = 6_000;
+/** A push may wait for 10 s. After longer pauses and outages of its own node, the rest is too short to connect again. */
+const troubledMsMax = 6_000;
 
 /** Checks the documented guarantees for clients of topics with history. */
 export class HistoryPromises {
   readonly #world: HistoryWorld;
   /** The push at each position. It must be the same for all clients. */
   readonly #positions = new Map<string, string>();
-  /** When each offset was first delivered on any node. */
-  readonly #deliveredAtMs = new Map<number, number>();
-  #lastOffset = 0;
-  /** When the effects of the last split end. */
-  #splitUntilMs = 0;
-  /** When a push last timed out on each node because that node was paused. */
-  readonly #timedOutAfterPauseAtMs = new Map<string, number>();
+  /** When the effects of the database's last loss end. */
+  #lossUntilMs = 0;
+  /** When a push last timed out on each node because that node was paused or cut off. */
+  readonly #timedOutAtMs = new Map<string, number>();
   /** How often a client received `recovered: false`. */
   missed = 0;
 
@@ -34,14 +32,8 @@ export class HistoryPromises {
     if (!isKept) throw new BrokenPromise(text());
   }
 
-  onSplit(durationMs: number): void {
-    this.#splitUntilMs = this.#world.nowMs + durationMs + reunionMs;
-  }
-
-  onDelivered(position: string): void {
-    const offset = parsePosition(position)?.offset ?? 0;
-    this.#lastOffset = Math.max(this.#lastOffset, offset);
-    if (!this.#deliveredAtMs.has(offset)) this.#deliveredAtMs.set(offset, this.#world.nowMs);
+  onLoss(durationMs: number): void {
+    this.#lossUntilMs = this.#world.nowMs + durationMs + noticeMs;
   }
 
   /**
@@ -49,12 +41,12 @@ export class HistoryPromises {
    *
    * When a node's oldest push times out, its later ones fail with it, so that they can't overtake a retry.
    */
-  onTimeout(node: string, id: string, ownPauseMs: number): void {
+  onTimeout(node: string, id: string, troubledMs: number): void {
     const { nowMs } = this.#world;
-    if (ownPauseMs > ownPauseMsMax) this.#timedOutAfterPauseAtMs.set(node, nowMs);
+    if (troubledMs > troubledMsMax) this.#timedOutAtMs.set(node, nowMs);
     this.check(
-      nowMs <= this.#splitUntilMs || this.#timedOutAfterPauseAtMs.get(node) === nowMs,
-      () => `${id} was answered with an error without a split`,
+      this.#timedOutAtMs.get(node) === nowMs,
+      () => `${id} was answered with an error without a reason`,
     );
 
     const push = this.#world.pushes.get(id);
@@ -86,20 +78,16 @@ export class HistoryPromises {
     client.received.add(push.id);
   }
 
-  /** A client received `recovered: false`. Only a split or a limit of the history is a reason for that. */
+  /** A client received `recovered: false`. Only a loss in the database or a limit of the history is a reason for that. */
   onMissed({ name, since, sinceAtMs }: SimClient): void {
-    const { nowMs, ttlMs, messagesMax, clients } = this.#world;
+    const { nowMs, ttlMs, messagesMax, database } = this.#world;
     this.missed++;
 
     const offset = parsePosition(since ?? "")?.offset ?? 0;
-    const oldestMissedAtMs = Math.min(sinceAtMs, this.#deliveredAtMs.get(offset + 1) ?? nowMs);
-    // A log also contains messages that no node has delivered yet.
-    const undelivered = clients.reduce((sum, { unanswered }) => sum + unanswered.length, 0);
-
-    const isTooOld = nowMs - oldestMissedAtMs > ttlMs;
-    const isTooMany = this.#lastOffset + undelivered - offset > messagesMax;
-    const wasSplit = sinceAtMs <= this.#splitUntilMs;
-    this.check(isTooOld || isTooMany || wasSplit, () => `${name} received recovered: false without a reason`);
+    const isTooOld = nowMs - sinceAtMs > ttlMs;
+    const isTooMany = database.last(topic).offset - offset > messagesMax;
+    const wasLost = sinceAtMs <= this.#lossUntilMs;
+    this.check(isTooOld || isTooMany || wasLost, () => `${name} received recovered: false without a reason`);
   }
 
   /** After the last fault, each client must have received all messages that are guaranteed. */
@@ -115,9 +103,9 @@ export class HistoryPromises {
     }
   }
 
-  /** During a split, clients miss the messages of the other side. The gap must be reported when the split ends. */
+  /** After a loss in the database, clients miss messages. The gap must be reported. */
   #onGap(client: SimClient, text: string): void {
-    this.check(this.#splitUntilMs >= client.resetAtMs, () => text);
+    this.check(this.#lossUntilMs >= client.resetAtMs, () => text);
     client.owed ??= text;
   }
 

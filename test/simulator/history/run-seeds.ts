@@ -1,11 +1,11 @@
 import { HistoryWorld } from "./history-world.js";
 
 /** Runs seeds for `npm run sim -- --only history`, and prints the results. Returns the number of those that failed. */
-export function runHistorySeeds(from: number, count: number, isTraced: boolean): number {
+export async function runHistorySeeds(from: number, count: number, isTraced: boolean): Promise<number> {
   const totals = { failed: 0, pushes: 0, nodes: 0, missed: 0 };
 
   for (let seed = from; seed < from + count; seed++) {
-    const result = new HistoryWorld({ seed, ...(isTraced ? { print: console.log } : {}) }).run();
+    const result = await new HistoryWorld({ seed, ...(isTraced ? { print: console.log } : {}) }).run();
     totals.pushes += result.pushes;
     totals.nodes += result.nodes;
     totals.missed += result.missed;

@@ -6,12 +6,12 @@ import { HistoryWorld } from "../history/history-world.js";
 const seeds = Number(process.env.SIMURGH_HISTORY_SEEDS ?? (isThorough ? 150 : 8));
 
 describe("the history of a simulated cluster", () => {
-  it("meets all guarantees during pauses, crashes, deploys and splits, while other nodes are busy", () => {
+  it("meets all guarantees during pauses, crashes, deploys, splits and outages", async () => {
     const broken: string[] = [];
     let [pushes, nodes, missed] = [0, 0, 0];
     // Few runs have a gap, and each change to the protocol changes which ones. So it goes on until one had.
     for (let seed = 1; seed <= seeds || (missed === 0 && seed <= 100); seed++) {
-      const result = new HistoryWorld({ seed }).run();
+      const result = await new HistoryWorld({ seed }).run();
       if (result.violation !== undefined) broken.push(`${seed}: ${result.violation}`);
       pushes += result.pushes;
       nodes += result.nodes;
@@ -34,13 +34,13 @@ describe("the history of a simulated cluster", () => {
     expect(() => world.promises.onTimeout("paused", "d", 0)).toThrow("d was answered with an error");
   });
 
-  it("has the same result for the same seed", () => {
-    const run = (seed: number) => {
+  it("has the same result for the same seed", async () => {
+    const run = async (seed: number) => {
       const lines: string[] = [];
-      new HistoryWorld({ seed, print: (line) => void lines.push(line) }).run();
+      await new HistoryWorld({ seed, print: (line) => void lines.push(line) }).run();
       return lines.join("\n");
     };
-    expect(run(7)).toBe(run(7));
-    expect(run(7)).not.toBe(run(8));
+    expect(await run(7)).toBe(await run(7));
+    expect(await run(7)).not.toBe(await run(8));
   });
 });

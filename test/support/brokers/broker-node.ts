@@ -15,7 +15,7 @@ export function brokerNode(options: BrokerOptions = {}) {
   const engine = new BrokerEngine(driver, resolveBrokerOptions(options));
   const lines: LogLine[] = [];
   const events: PubSubEvent[] = [];
-  const deliveries: { readonly topic: string; readonly text: string }[] = [];
+  const deliveries: { readonly topic: string; readonly text: string; readonly isCopy?: true }[] = [];
   const node = {
     driver,
     clock,
@@ -35,7 +35,12 @@ export function brokerNode(options: BrokerOptions = {}) {
         clock,
         random: { fraction: () => 1, bytes: (length) => new Uint8Array(length) },
         logger: keepingLogger(lines),
-        deliver: (topic, data) => void deliveries.push({ topic, text: new TextDecoder().decode(data) }),
+        deliver: (topic, data, isCopy) =>
+          void deliveries.push({
+            topic,
+            text: new TextDecoder().decode(data),
+            ...(isCopy?.() && { isCopy: true }),
+          }),
         changed: (event) => void events.push(event),
       }),
     async started() {

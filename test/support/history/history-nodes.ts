@@ -1,8 +1,9 @@
 import { afterEach, expect } from "vitest";
 import type { PubSubAdapter } from "../../../src/cluster/pubsub-adapter.js";
-import { channel, socket } from "../../../src/index.js";
+import { channel, fileStore, socket } from "../../../src/index.js";
 import { type Listening, useEndpoints } from "../channels/endpoints.js";
 import { until } from "../wait.js";
+import { newFolder } from "./file-history.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "./resuming-client.js";
 
 /** Two nodes with history, and a client on each. */
@@ -19,7 +20,7 @@ export interface BusyHistoryPair extends HistoryPair {
   check(): Promise<unknown[]>;
 }
 
-/** Starts pairs of nodes on one PubSub engine. Call it within `describe`. `ends`: run after each test, the last first. */
+/** Starts pairs of nodes on one PubSub engine, which keeps the history if it can. Call it within `describe`. `ends`: run after each test, the last first. */
 export function useHistoryNodes() {
   const startEndpoint = useEndpoints();
   const ends: (() => unknown)[] = [];
@@ -29,13 +30,14 @@ export function useHistoryNodes() {
 
   const startNodes = async (names: readonly string[], createPubSub: () => PubSubAdapter) => {
     const nodes: Listening[] = [];
+    const store = fileStore({ folder: newFolder() });
     for (const name of names) {
       const room = channel<{ new_msg: object }>()
         .history("new_msg")
         .join(() => ({ node: name }))
         .on("new_msg", (ch, payload) => ch.broadcast("new_msg", Object(payload)));
       const sockets = { "/socket": socket().channel("room:*", room) };
-      nodes.push(await startEndpoint({ name, pubsub: createPubSub(), sockets }));
+      nodes.push(await startEndpoint({ name, pubsub: createPubSub(), store, sockets }));
     }
     return nodes;
   };

@@ -11,7 +11,7 @@ export function storesOf(createAdapter: () => PubSubAdapter): CreateHistoryStore
         const adapter = createAdapter();
         onTestFinished(() => adapter.stop());
         await adapter.start({ ...systemParts, nodeName: `n${at}`, deliver: () => {}, changed: () => {} });
-        return adapter.history?.(listener, limits) ?? expect.fail("no history");
+        return (await adapter.history?.(listener, limits)) ?? expect.fail("no history");
       }),
     );
 }

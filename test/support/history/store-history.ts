@@ -5,7 +5,6 @@ import * as redis from "simurgh/redis";
 import { type CreateHistoryStores, historyStoreCases } from "simurgh/testing";
 import { expect, it, onTestFinished } from "vitest";
 import { defaultLimits, type HistoryLimits } from "../../../src/options/history-limits.js";
-import { MemoryLogger } from "../channels/node.js";
 import { systemParts } from "../engines/pubsub-engines.js";
 import { freePort } from "../http.js";
 import { lastRelease, loadRelease, type Release } from "../releases/releases.js";
@@ -25,7 +24,7 @@ type CreateEngine = (code: Release) => simurgh.PubSubAdapter;
 const currentCode: Release = { ...simurgh, ...nats, ...postgres, ...redis };
 
 /** Opens the histories of several nodes. `losesNotices`: as if every node was split from all others. */
-function historiesOf(createStore: () => simurgh.Store, losesNotices: boolean): CreateHistoryStores {
+export function historiesOf(createStore: () => simurgh.Store, losesNotices: boolean): CreateHistoryStores {
   return (listeners, limits) => {
     const store = createStore();
     const subscribers = new Set<{ node: number; channel: string; receive: (data: Uint8Array) => void }>();
@@ -54,7 +53,6 @@ function historiesOf(createStore: () => simurgh.Store, losesNotices: boolean): C
 interface NodeOptions {
   readonly code?: Release;
   readonly isSplit?: boolean;
-  readonly logger?: simurgh.Logger;
 }
 
 /** Starts nodes of one cluster, by default a mesh. In a mesh, a node that gets `isSplit` knows no other. */
@@ -62,7 +60,7 @@ function clusterOfNodes(createEngine?: CreateEngine) {
   const peers: string[] = [];
 
   return async (name: string, store?: simurgh.Store, options: NodeOptions = {}) => {
-    const { code = currentCode, isSplit = false, logger = false } = options;
+    const { code = currentCode, isSplit = false } = options;
     const room = code
       .channel<{ new_msg: object }>()
       .history("new_msg")
@@ -72,7 +70,7 @@ function clusterOfNodes(createEngine?: CreateEngine) {
     const port = await freePort();
     const endpoint = code.createEndpoint({
       name,
-      logger,
+      logger: false,
       sockets: { "/socket": code.socket().channel("room:*", room) },
       pubsub:
         createEngine?.(code) ??
@@ -218,55 +216,33 @@ export function testStoreHistory(server: HistoryServer): void {
     expect(late.received).toEqual(first.received);
   });
 
-  it("has a handover mark that the nodes of one prefix share", async () => {
-    const markOf = ({ handoverMark }: simurgh.HistoryStore) => handoverMark ?? expect.fail("no mark");
-    const { writer, reader } = await openPair();
-    const [one, other, ofOtherPrefix] = [markOf(writer), markOf(reader), markOf((await openPair()).reader)];
-    await one.clear();
-    expect(await other.isSet()).toBe(false);
-
-    await Promise.all([one.set(), other.set()]);
-    expect([await other.isSet(), await ofOtherPrefix.isSet()]).toEqual([true, false]);
-
-    await one.clear();
-    expect(await other.isSet()).toBe(false);
-  });
-
-  it("lets only the first start with a store listen for old nodes", async () => {
-    const store = newStore();
-    const { handoverMark } = (await openPair({}, store)).reader;
-    const listens = async () => {
-      const logger = new MemoryLogger();
-      const { endpoint, port } = await clusterOfNodes()("a", store, { logger });
-      (await join("client", port)).end();
-
-      await until(() => handoverMark?.isSet(), "the mark is set");
-      await endpoint.stop();
-      return logger.at("info").some((line) => line.includes("listening for nodes without a store"));
-    };
-
-    expect([await listens(), await listens()]).toEqual([true, false]);
-  });
-
-  it("can be added to a cluster of the last release in a rolling deploy", async () => {
-    expect(await addInRollingDeploy(newStore())).toEqual(["told", { from: "onNew", n: 4 }]);
+  it("goes on in a rolling deploy from the last release", async () => {
+    expect(await deployFromLastRelease(newStore(), { isOldInStore: true })).toEqual([
+      { from: "onNew", n: 4 },
+    ]);
   });
 }
 
-/**
- * A node with a store joins one of the last release, and a client moves to it. Without `createEngine`, they form a mesh. Resolves with what
- * the client receives after its move.
- */
-export async function addInRollingDeploy(
-  store: simurgh.Store,
-  createEngine?: CreateEngine,
-): Promise<unknown[]> {
+interface DeployOptions {
+  /** Whether the old node has the store too. */
+  readonly isOldInStore: boolean;
+  /** Default: a mesh. */
+  readonly createEngine?: CreateEngine;
+}
+
+/** A node joins one of the last release, and a client moves to it. Resolves with what the client receives after its move. */
+export async function deployFromLastRelease(
+  store: simurgh.Store | undefined,
+  { isOldInStore, createEngine }: DeployOptions,
+): Promise<unknown[] | "refused"> {
   const startNode = clusterOfNodes(createEngine);
-  const old = await startNode("old", undefined, { code: await loadRelease(lastRelease) });
+  const code = await loadRelease(lastRelease);
+  const old = await startNode("old", isOldInStore ? store : undefined, { code });
   const onOld = await join("onOld", old.port);
   await pushAll([onOld], 3);
 
   const fresh = await startNode("new", store);
+  if (!fresh.endpoint.ready) return "refused";
   const onNew = await join("onNew", fresh.port);
   await pushAll([onOld, onNew], 3);
 
@@ -274,10 +250,7 @@ export async function addInRollingDeploy(
     () => onOld.received.length >= 9 && onNew.received.length >= 6,
     "live messages reach both nodes",
   );
-  expect([onOld.numbersOf("onOld"), onOld.numbersOf("onNew")]).toEqual([
-    [1, 2, 3, 4, 5, 6],
-    [1, 2, 3],
-  ]);
+  expect(onOld.received.slice(3)).toEqual(onNew.received);
   expect([onNew.numbersOf("onOld"), onNew.numbersOf("onNew")]).toEqual([
     [4, 5, 6],
     [1, 2, 3],

@@ -17,6 +17,12 @@ export const upgradeSteps: readonly UpgradeStep[] = [
   { name: "sendBatch", paths: /^names\/simurgh\./, removed: / \| "sendBatch"/g },
   { name: "isNew", paths: /^names\/simurgh\./, removed: / \| "isNew"/g },
   {
+    name: "handoverMark",
+    paths: /^names\/simurgh\./,
+    removed:
+      / type HandoverMark,| {2}Has<released\.HandoverMark\b.*\n|"handoverMark" \| "has" \| "isReady" \| |"isUnused" \| "keeps" \| "keepsTopic" \| /g,
+  },
+  {
     name: "Room",
     paths: /^names\/simurgh-(bindings|react|svelte|vue)/,
     removed: / type Room,| {2}Has<released\.Room\b.*\n/g,

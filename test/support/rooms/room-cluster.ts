@@ -4,7 +4,7 @@ import type { Session } from "../../../src/channels/session.js";
 import type { Sink } from "../../../src/channels/transport.js";
 import type { PubSubAdapter, PubSubHost } from "../../../src/cluster/pubsub-adapter.js";
 import { EndpointCore } from "../../../src/endpoint/endpoint.js";
-import { MemoryHistory } from "../../../src/history/replicated/memory-history.js";
+import type { HistoryStore } from "../../../src/history/store.js";
 import {
   type AnyChannel,
   createEndpoint,
@@ -17,6 +17,7 @@ import type { RoomStore, RoomWrite, Store } from "../../../src/rooms/store.js";
 import { admitHandshake, openSession } from "../../../src/sockets/connect.js";
 import { systemClock } from "../../../src/system/clock.js";
 import { turn } from "../../../src/testing/connection.js";
+import { ModelDatabase } from "../history/model-database.js";
 
 const never = new Promise<never>(() => {});
 
@@ -97,6 +98,8 @@ export class RoomNode {
   /** True: the engine loses its messages to this node. The history still works. */
   missesMessages = false;
   storeAccess: "ok" | "fails" | "hangs" = "ok";
+  /** True: requests to the history get no answer. */
+  lacksHistory = false;
   writeFault: WriteFault | undefined;
   writes = 0;
   /** All requests to the store, and all messages to the engine. */
@@ -106,7 +109,7 @@ export class RoomNode {
   /** Milliseconds until the other nodes know of a new subscription. */
   subscribeMs = 0;
   /** Undefined if no channel has history. */
-  history: MemoryHistory | undefined;
+  history: HistoryStore | undefined;
   readonly #cluster: RoomCluster;
   #thawed: Promise<void> | undefined;
 
@@ -127,6 +130,10 @@ export class RoomNode {
     const store = {
       name: cluster.storeName,
       rooms: async (host) => this.#faulty(await cluster.store.rooms(host)),
+      history: async (host) => {
+        this.history = cluster.historyDatabase.historyFor(host, (run) => this.#askHistory(run));
+        return this.history;
+      },
     } satisfies Store;
     this.endpoint = createEndpoint({ name, sockets, logger, store, pubsub: this.#engine(), ...options });
   }
@@ -141,7 +148,6 @@ export class RoomNode {
     this.isDead = true;
     for (const other of this.#cluster.live) {
       other.host?.changed({ type: "node_down", node: this.name, reason: "killed" });
-      other.history?.onLost(this.name);
     }
   }
 
@@ -194,6 +200,15 @@ export class RoomNode {
     await this.#travel();
     await to.#travel();
     if (to.side === this.side) arrive();
+  }
+
+  async #askHistory<Result>(run: () => Result): Promise<Result> {
+    await this.#travel();
+    if (this.lacksHistory) await never;
+
+    const result = run();
+    await this.#travel();
+    return result;
   }
 
   #faulty(store: RoomStore): RoomStore {
@@ -249,11 +264,7 @@ export class RoomNode {
   #engine(): PubSubAdapter {
     const linked = () => this.#cluster.live.filter((other) => other !== this && other.side === this.side);
     const subscribed = (topic: string) => linked().filter((other) => other.topics.has(topic));
-    const announce = (topic: string) => {
-      this.topics.add(topic);
-      for (const other of linked())
-        void this.#send(other, () => other.history?.onSubscribed(this.name, topic));
-    };
+    const announce = (topic: string) => void this.topics.add(topic);
 
     return {
       engine: "test",
@@ -276,25 +287,6 @@ export class RoomNode {
         const copy = data.slice();
         const receivers = subscribed(topic).filter((other) => !other.missesMessages);
         for (const other of receivers) void this.#send(other, () => other.host?.deliver(topic, copy));
-      },
-      history: (listener, limits) => {
-        if (this.host === undefined) throw new Error("the engine has not started");
-
-        this.history = new MemoryHistory(this.host, listener, limits, {
-          frameBytesMax: 300_000,
-          send: (peer, frame) => {
-            const other = linked().find(({ name }) => name === peer);
-            if (other !== undefined) void this.#send(other, () => other.history?.receive(this.name, frame));
-          },
-          subscribed: (topic) => subscribed(topic).map(({ name }) => name),
-          copy: () => {},
-          isSearching: () => false,
-        });
-        for (const other of linked()) {
-          other.history?.onLinked(this.name);
-          this.history.onLinked(other.name);
-        }
-        return this.history;
       },
       nodes: () => linked().map(({ name }) => name),
       stats: () => ({}),
@@ -393,6 +385,7 @@ export class RoomClient implements Sink {
 
 /** Nodes with one store, in this process and with fake time. */
 export class RoomCluster {
+  historyDatabase = new ModelDatabase();
   store = memoryStore();
   /** With another name, the nodes expect that other clusters can reach the store. */
   storeName = "memory";

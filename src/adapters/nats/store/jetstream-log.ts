@@ -1,6 +1,5 @@
 import { isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
-import type { HandoverMark } from "../../../history/store.js";
 import type { Appended, HistoryDatabase } from "../../../history/stored/history-database.js";
 import { positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
@@ -20,9 +19,6 @@ export const OVERHEAD_BYTES = 1_024;
 /** After this many attempts in vain to have another node write its messages, a node writes them itself. */
 const FORWARDS_MAX = 3;
 
-/** No topic has this subject. */
-const MIGRATION_FLAG_SUBJECT = "handed-over";
-
 type Link = { readonly stream: Stream<BatchHead>; readonly subjects: TopicSubjects; destroy(): void };
 
 /** Its messages outlive `ttlMs`, because the last one of a topic has the position. */
@@ -33,11 +29,6 @@ export function openHistoryStream(open: StreamOpener, ttlMs: number): Promise<Op
 /** The history in JetStream. A node has one batch of each topic under way, with all messages that have waited for it. */
 export class JetStreamLog implements HistoryDatabase {
   readonly positionsMax = 100;
-  readonly handoverMark: HandoverMark = {
-    isSet: () => this.#connection.use(({ stream }) => stream.has(MIGRATION_FLAG_SUBJECT)),
-    set: () => this.#connection.use(({ stream }) => stream.touch(MIGRATION_FLAG_SUBJECT)),
-    clear: () => this.#connection.use(({ stream }) => stream.removeAll(MIGRATION_FLAG_SUBJECT)),
-  };
 
   readonly #connection: ServerConnection<Link>;
   readonly #forwarding: Forwarding;

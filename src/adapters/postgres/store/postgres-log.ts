@@ -1,14 +1,12 @@
 import { createHash } from "node:crypto";
 import { isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
-import type { HandoverMark } from "../../../history/store.js";
 import type { Appended, HistoryDatabase } from "../../../history/stored/history-database.js";
 import { positionMs, type StreamEntry, type StreamPage } from "../../../history/stored/stream-link.js";
 import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import { Batcher } from "../../shared/batcher.js";
 import { type Database, type DatabaseSettings, literal, literalArray } from "./database.js";
-import { postgresMigrationFlag } from "./migration-flag.js";
 
 /** Puts a row beyond any `topicBytes`, so that no release reads it. */
 const ERASED_BYTES_UNTIL = -(2n ** 62n);
@@ -55,7 +53,6 @@ function entryOf({ before, epoch, number, id_json, data }: ReadRow): StreamEntry
 /** The history in the tables `topics` and `messages`. The appends of one turn are one statement. */
 export class PostgresLog implements HistoryDatabase {
   readonly positionsMax = 1_000;
-  readonly handoverMark: HandoverMark;
 
   readonly #database: Database;
   readonly #schema: string;
@@ -68,7 +65,6 @@ export class PostgresLog implements HistoryDatabase {
   );
 
   constructor(database: Database, settings: DatabaseSettings, host: Pick<StoreHistoryHost, "limits">) {
-    this.handoverMark = postgresMigrationFlag(database, settings);
     this.#database = database;
     this.#schema = settings.schema;
     this.#limits = host.limits;

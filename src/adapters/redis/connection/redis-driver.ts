@@ -87,7 +87,7 @@ export function redisDriver({ urls, client }: RedisServers): BrokerDriver<RedisL
         }
       });
     },
-    // A server keeps the messages in streams. A Redis Cluster cannot, because its servers have a part of the keys each.
+    // A server keeps the messages in streams. In a Redis Cluster, these keys belong to several servers.
     async createHistory(request) {
       const history = new RedisHistory(driver, request);
       try {

@@ -18,7 +18,7 @@ export const publisherBytes = 8;
 /** Begins the ids of publishers. */
 const publisherPrefix = "sg\x01";
 /** In place of it in copies for nodes without history. */
-export const copyPrefix = "sc";
+const copyPrefix = "sc";
 
 export function createPublisherId(random: Random): Uint8Array {
   return Buffer.concat([Buffer.from(publisherPrefix), random.bytes(publisherBytes - publisherPrefix.length)]);

@@ -1,19 +1,17 @@
 import { createEpoch } from "../../../history/create-epoch.js";
-import type { HandoverMark } from "../../../history/store.js";
 import { StreamHistory } from "../../../history/stored/stream-history.js";
-import { decodeEntry, positionMs, type StreamLink } from "../../../history/stored/stream-link.js";
+import { decodeEntry, type StreamLink } from "../../../history/stored/stream-link.js";
 import { defaultLimits } from "../../../options/history-limits.js";
 import type { Cancel } from "../../../shared/clock.js";
 import { answered, connectError, reasonOf } from "../../../shared/connect-error.js";
-import { SimurghError } from "../../../shared/errors.js";
 import type { BrokerSettings } from "../../shared/broker-options.js";
-import type { BrokerDriver, BrokerHistory, HistoryRequest } from "../../shared/driver.js";
+import type { BrokerDriver, HistoryRequest } from "../../shared/driver.js";
 import { ReconnectingLink } from "../../shared/reconnecting/reconnecting-link.js";
 import { clusterPrefix, topicNames } from "../../shared/topic-names.js";
 import { isNotPermitted, isRefusedCommand } from "../connection/redis-errors.js";
 import type { RedisLink } from "../connection/redis-link.js";
 import { ServerEpoch } from "../connection/server-epoch.js";
-import { keeperSuffix, StreamScript } from "./stream-script.js";
+import { StreamScript } from "./stream-script.js";
 
 /** The keys of a cluster's history. */
 export function historyNames(settings: BrokerSettings) {
@@ -21,10 +19,13 @@ export function historyNames(settings: BrokerSettings) {
   return { prefix, serverEpochKey: `${prefix}.era`, nameOf: topicNames(prefix, ":") };
 }
 
-/** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
-export class RedisHistory extends StreamHistory implements BrokerHistory {
-  readonly handoverMark: HandoverMark;
+/** With the prefix as their hash tag, one server of a Redis Cluster has all keys of the history, as it has those of the rooms. */
+export function withHashTag(settings: BrokerSettings): BrokerSettings {
+  return { ...settings, prefix: `{${settings.prefix}}` };
+}
 
+/** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
+export class RedisHistory extends StreamHistory {
   readonly #request: HistoryRequest;
   readonly #script: StreamScript;
   readonly #serverEpoch: ServerEpoch;
@@ -41,7 +42,6 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     const limits = { ...defaultLimits, ...request.limits };
     super({ server: "Redis", clock, random, listener, limits, sizes: settings.limits, nameOf });
 
-    this.handoverMark = this.#flagAt(`${prefix}.handed-over`);
     this.#request = request;
     this.#probeChannel = nameOf("phx_probe");
     this.#serverEpoch = new ServerEpoch({
@@ -84,10 +84,6 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     }
   }
 
-  keeperName(topic: string, name: string): string | undefined {
-    return this.#request.listener.keepsTopic?.(topic) ? name + keeperSuffix : undefined;
-  }
-
   protected get link(): StreamLink | undefined {
     const current = this.#connection.current;
     return current && this.#streamLinks.get(current);
@@ -103,33 +99,15 @@ export class RedisHistory extends StreamHistory implements BrokerHistory {
     await this.#connection.close();
   }
 
-  #flagAt(key: string): HandoverMark {
-    const command = async (...words: string[]): Promise<unknown> => {
-      const link = this.#connection.current;
-      if (link === undefined)
-        throw new SimurghError("engine_unreachable", "the history has no connection to Redis");
-      return link.command(words);
-    };
-
-    return {
-      isSet: async () => (await command("EXISTS", key)) === 1,
-      set: async () => void (await command("SET", key, "", "PX", String(positionMs))),
-      clear: async () => void (await command("DEL", key)),
-    };
-  }
-
   #streamLinkOf(link: RedisLink): StreamLink {
     return {
-      follow: (stream) => link.subscribeOrReject([stream + keeperSuffix, stream]),
-      unfollow: (stream) => {
-        link.unsubscribe(stream);
-        link.unsubscribe(stream + keeperSuffix);
-      },
+      follow: (stream) => link.subscribeOrReject([stream]),
+      unfollow: (stream) => link.unsubscribe(stream),
       read: (stream, after = 0) => this.#script.read(link, stream, after),
       append: async (stream, id, data) => {
-        const position = await this.#script.append(link, stream, id, data);
+        const confirmation = await this.#script.append(link, stream, id, data);
         this.#serverEpoch.onConfirmed();
-        return position;
+        return confirmation;
       },
       isRefusal: isRefusedCommand,
       lose: (reason) => link.lose(reason),

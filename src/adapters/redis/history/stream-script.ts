@@ -1,20 +1,18 @@
 import { createHash } from "node:crypto";
 import { gapIdPrefix, tombstoneIdPrefix } from "../../../history/log/gaps.js";
-import type { Position } from "../../../history/position.js";
-import { decodeEntry, positionMs, type StreamPage } from "../../../history/stored/stream-link.js";
+import {
+  type Confirmation,
+  decodeEntry,
+  positionMs,
+  type StreamPage,
+} from "../../../history/stored/stream-link.js";
 import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
 import { reasonOf } from "../../../shared/connect-error.js";
 import { SimurghError } from "../../../shared/errors.js";
-import { copyPrefix, publisherBytes, type RedisLink } from "../connection/redis-link.js";
+import { publisherBytes, type RedisLink } from "../connection/redis-link.js";
 
 /** Messages of one reply. Redis serves no other client while it collects them. */
 const pageMessages = 2_000;
-
-/**
- * Ends the name of a channel without messages. A node that keeps a topic subscribes to it beside the plain channel of the topic, and
- * beside the channel of the stream, so that the script can count these nodes.
- */
-export const keeperSuffix = ".keeper";
 
 /**
  * Appends a message if `id` is given, and otherwise returns those after an offset. Three keys belong to a topic: its
@@ -25,7 +23,7 @@ export const keeperSuffix = ".keeper";
  */
 const source = `
 local log, last, ids, eraKey = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local newEpoch, after, ttlMs, messagesMax, bytesMax, positionMs, idsMax, plain, id, data = unpack(ARGV)
+local newEpoch, after, ttlMs, messagesMax, bytesMax, positionMs, idsMax, id, data = unpack(ARGV)
 
 -- Reading also works while Redis refuses to write.
 local write = id and redis.call or redis.pcall
@@ -57,13 +55,6 @@ local function rememberId()
   return true
 end
 
--- While a deploy adds history to an application, some nodes subscribe only to the plain channel of the topic.
-local function hasNodeWithoutHistory()
-  local counts = redis.pcall('PUBSUB', 'NUMSUB', plain, plain .. '${keeperSuffix}')
-  if counts.err then return false end
-  return counts[2] > counts[4]
-end
-
 local function removeOldEntries()
   local bytes = redis.call('HGET', last, 'bytes') or 0
   while true do
@@ -93,15 +84,13 @@ end
 local isErasure = data == '' and string.find(id, '${tombstoneIdPrefix}', 1, true) == 1
 if isErasure and not redis.call('ZSCORE', ids, id) then redis.call('DEL', log) end
 
-if id and rememberId() then
-  append(id, data)
-  if not isErasure and hasNodeWithoutHistory() then redis.call('PUBLISH', plain, '${copyPrefix.padEnd(publisherBytes)}' .. data) end
-end
+local isNew = id and rememberId()
+if isNew then append(id, data) end
 
 removeOldEntries()
 write('PEXPIRE', last, positionMs)
 
-local result = { epoch, offset }
+local result = { epoch, offset, isNew and 'new' or '' }
 if not id then
   for _, found in ipairs(redis.call('XRANGE', log, after + 1, '+', 'COUNT', ${pageMessages})) do table.insert(result, found[2][6]) end
 end
@@ -155,10 +144,10 @@ export class StreamScript {
     }
   }
 
-  /** Appends a message, unless the stream has its id. Returns a position at or after the message. */
-  async append(link: RedisLink, stream: string, id: string, data: Buffer): Promise<Position> {
-    const { last } = await this.#run(link, stream, 0, [id, data]);
-    return last;
+  /** Appends a message, unless the stream has its id. */
+  async append(link: RedisLink, stream: string, id: string, data: Buffer): Promise<Confirmation> {
+    const { last, isNew } = await this.#run(link, stream, 0, [id, data]);
+    return { position: last, isNew };
   }
 
   /** Reads all entries after an offset. */
@@ -183,17 +172,17 @@ export class StreamScript {
     stream: string,
     after: number,
     message: readonly [] | readonly [id: string, data: Buffer] = [],
-  ): Promise<StreamPage> {
+  ): Promise<StreamPage & Pick<Confirmation, "isNew">> {
     const { serverEpochKey, createEpoch } = this.#settings;
     // No name has a dot, so these keys belong to one topic.
     const keys = [stream, `${stream}.last`, `${stream}.ids`, serverEpochKey];
-    const plainChannel = stream.replace(/:history(?=:[th]:)/, "");
-    const values = [createEpoch(), String(after), ...this.#limitArguments, plainChannel, ...message];
+    const values = [createEpoch(), String(after), ...this.#limitArguments, ...message];
 
     const reply = await link.command(["EVALSHA", hash, String(keys.length), ...keys, ...values]);
 
-    // The script returns strings only: a position, then entries.
-    const [epoch = "", offset = "", ...entries] = reply as Buffer[];
-    return { last: { epoch: String(epoch), offset: Number(offset) }, entries: entries.map(decodeEntry) };
+    // The script returns strings only: a position, whether it has appended, then entries.
+    const [epoch = "", offset = "", appended = "", ...entries] = reply as Buffer[];
+    const last = { epoch: String(epoch), offset: Number(offset) };
+    return { last, isNew: appended.length > 0, entries: entries.map(decodeEntry) };
   }
 }

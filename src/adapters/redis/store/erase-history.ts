@@ -6,7 +6,7 @@ import { systemRandom } from "../../../system/random.js";
 import type { BrokerSettings } from "../../shared/broker-options.js";
 import { cannotOpen } from "../../shared/store-errors.js";
 import type { RedisServers } from "../connection/redis-driver.js";
-import { historyNames } from "../history/redis-history.js";
+import { historyNames, withHashTag } from "../history/redis-history.js";
 import { StreamScript } from "../history/stream-script.js";
 import { connectToStore, hasAnyKey } from "./store-connection.js";
 
@@ -16,6 +16,11 @@ export async function eraseHistory(
   settings: BrokerSettings,
   topic: string,
 ): Promise<void> {
+  await eraseStream(servers, settings, topic);
+  await eraseStream(servers, withHashTag(settings), topic);
+}
+
+async function eraseStream(servers: RedisServers, settings: BrokerSettings, topic: string): Promise<void> {
   const { prefix, serverEpochKey, nameOf } = historyNames(settings);
   const stream = nameOf(topic);
   const script = new StreamScript({

@@ -1,12 +1,20 @@
 import { checkNames } from "../../../options/read-options.js";
 import type { Store } from "../../../rooms/store.js";
 import { brokerPrefix, resolveBrokerOptions } from "../../shared/broker-options.js";
+import type { HistoryRequest } from "../../shared/driver.js";
 import { withRestores } from "../../shared/restores.js";
 import { cannotOpen, requirePrefix } from "../../shared/store-errors.js";
-import { parseServers, type RedisOptions, redisDriver } from "../connection/redis-driver.js";
+import {
+  parseServers,
+  type RedisOptions,
+  type RedisServers,
+  redisDriver,
+} from "../connection/redis-driver.js";
+import { historyNames, RedisHistory, withHashTag } from "../history/redis-history.js";
 import { eraseHistory } from "./erase-history.js";
 import { RedisRooms } from "./redis-rooms.js";
 import { markRestored } from "./restored.js";
+import { ownerDriver } from "./store-connection.js";
 
 /** Options of {@link redisStore}. They mean the same as for the engine. */
 export interface RedisStoreOptions extends Pick<RedisOptions, "url" | "client" | "prefix"> {
@@ -38,15 +46,15 @@ export function redisStore(options: RedisStoreOptions = {}): Store {
     releaseCommand: `simurgh release-store --store redis --prefix ${prefix}`,
     rooms: (host) => RedisRooms.open(servers, settings, host),
 
-    // These are the streams of the engine. A Redis Cluster cannot keep them.
     async history({ clock, random, logger, listener, limits }) {
       const host = { nodeName: "store", clock, random, logger };
       const request = { host, settings, listener, limits };
 
       try {
-        const history = await redisDriver(servers).createHistory?.(request);
-        if (history === undefined) logger.warn("a Redis Cluster keeps no history, so the nodes keep it");
-        return history;
+        // A single server has the same streams as for the engine.
+        return (
+          (await redisDriver(servers).createHistory?.(request)) ?? (await clusterHistory(servers, request))
+        );
       } catch (cause) {
         throw cannotOpen("redis", cause);
       }
@@ -55,4 +63,15 @@ export function redisStore(options: RedisStoreOptions = {}): Store {
     eraseHistory: (topic) => eraseHistory(servers, settings, topic),
   };
   return withRestores(store, () => markRestored(servers, settings));
+}
+
+async function clusterHistory(servers: RedisServers, request: HistoryRequest): Promise<RedisHistory> {
+  const settings = withHashTag(request.settings);
+  const driver = ownerDriver(servers, (link) =>
+    link.command(["EXISTS", historyNames(settings).serverEpochKey]),
+  );
+  const history = new RedisHistory(driver, { ...request, settings });
+
+  await history.start();
+  return history;
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "../../../shared/clock.js";
 import { answered } from "../../../shared/connect-error.js";
-import type { BrokerConnect } from "../../shared/driver.js";
+import type { BrokerConnect, BrokerDriver } from "../../shared/driver.js";
 import { SERVER_TIMEOUT_MS, ServerConnection } from "../../shared/server-connection.js";
 import { type RedisServers, redisDriver, withAddress } from "../connection/redis-driver.js";
 import { errorClassOf, explain, movedTo } from "../connection/redis-errors.js";
@@ -12,12 +12,10 @@ export function roomKeys(prefix: string) {
   return { base, store: `${base}:store`, epoch: `${base}:era`, due: `${base}:due` };
 }
 
+type Prepare = (link: RedisLink) => Promise<unknown>;
+
 /** `prepare` runs on each new link. In a Redis Cluster, the link leads to the server that has the keys which `prepare` uses. */
-export function connectToStore(
-  servers: RedisServers,
-  clock: Clock,
-  prepare: (link: RedisLink) => Promise<unknown>,
-): ServerConnection<RedisLink> {
+export function ownerDriver(servers: RedisServers, prepare: Prepare): BrokerDriver<RedisLink> {
   async function connectTo(target: RedisServers, request: BrokerConnect): Promise<RedisLink> {
     const link = await redisDriver(target).connect(request);
 
@@ -42,10 +40,20 @@ export function connectToStore(
     }
   }
 
+  return { ...redisDriver(servers), connect };
+}
+
+/** Connects like `ownerDriver`. */
+export function connectToStore(
+  servers: RedisServers,
+  clock: Clock,
+  prepare: Prepare,
+): ServerConnection<RedisLink> {
+  const { connect } = ownerDriver(servers, prepare);
   return new ServerConnection({ connect, errorClassOf, explain, workMs: SERVER_TIMEOUT_MS }, clock);
 }
 
-/** In a Redis Cluster, the key of the history may belong to another server. A cluster keeps no history anyway. */
+/** In a Redis Cluster, a key without the hash tag may belong to another server. No node uses such a key there. */
 export function unlessMoved(request: Promise<unknown>): Promise<unknown> {
   return request.catch((cause: unknown) => {
     if (movedTo(cause) === undefined) throw cause;

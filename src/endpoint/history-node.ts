@@ -1,0 +1,125 @@
+import { memoryStore } from "../adapters/memory/memory-store.js";
+import type { NodeStatuses } from "../cluster/node-statuses.js";
+import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
+import type { HistoryStatus } from "../cluster/status-message.js";
+import type { HistoryContext, NodeHistory } from "../history/node-history.js";
+import { Notices } from "../history/notices.js";
+import type { HistoryStore } from "../history/store.js";
+import type { NodeRooms } from "../rooms/node-rooms.js";
+import type { StoreClaim } from "../rooms/storage/store-claim.js";
+import type { Store } from "../rooms/store.js";
+import { HistoryPeers, type HistoryPlace } from "./history-peers.js";
+import { identifyStore, type StoreUser } from "./open-stores.js";
+import type { NodeOutbox } from "./outbox-node.js";
+
+/** These stores reach no further than one machine, so a server that can keep the history wins over them. */
+const LOCAL_STORES = ["files", "memory"];
+
+interface Context extends Omit<HistoryContext, "eventsOf" | "missed"> {
+  readonly adapter: PubSubAdapter;
+  readonly store: Store | undefined;
+  readonly rooms: NodeRooms | undefined;
+  readonly claim: StoreClaim | undefined;
+  readonly outbox: NodeOutbox | undefined;
+  /** Equal on nodes whose channels keep the same events. */
+  readonly keeps: string;
+  onFenced(): void;
+}
+
+interface Opened extends HistoryPlace {
+  readonly store: HistoryStore;
+}
+
+/** Decides where a node keeps its history: in a store on a server, in the outbox's database, in the engine, in files, or in memory. */
+export class HistoryNode implements StoreUser {
+  readonly #history: NodeHistory;
+  readonly #context: Context;
+  readonly #notices: Notices;
+  #opening: Promise<Opened | undefined> | undefined = undefined;
+  #peers: HistoryPeers | undefined = undefined;
+
+  constructor(history: NodeHistory, context: Context) {
+    this.#history = history;
+    this.#context = context;
+    this.#notices = new Notices(context.pubsub);
+  }
+
+  /** Whether `openStore` opens the endpoint's store, and so checks its claim. */
+  get opensEarly(): boolean {
+    const { store } = this.#context;
+    return store?.history !== undefined && !LOCAL_STORES.includes(store.name);
+  }
+
+  /** Undefined until the history has started, and on a single node. */
+  get status(): HistoryStatus | undefined {
+    return this.#peers?.status;
+  }
+
+  async openStore(): Promise<void> {
+    const { store, outbox } = this.#context;
+
+    this.#opening = this.opensEarly ? this.#openOwn(store) : this.#open(outbox?.historyStore, "outbox");
+    await this.#opening;
+  }
+
+  async closeStore(): Promise<void> {
+    const opening = this.#opening;
+    this.#opening = undefined;
+
+    // A store that could not be opened has told the caller of `openStore` or `start`.
+    const opened = await opening?.catch(() => undefined);
+    await opened?.store.stop();
+  }
+
+  /** Call it after the engine has started. `statuses` is undefined for a single node. */
+  async start(statuses: NodeStatuses | undefined): Promise<void> {
+    const opening = this.#opening?.then((opened) => opened ?? this.#openLate());
+    this.#opening = opening;
+
+    const [opened] = await Promise.all([opening, this.#notices.start()]);
+    // It was stopped meanwhile.
+    if (opened === undefined || this.#opening !== opening) return;
+
+    this.#peers = statuses && new HistoryPeers(opened, statuses, this.#context);
+    this.#history.start(opened.store, this.#peers);
+  }
+
+  /** Resolves when the node knows whether the others keep their history in the same place. */
+  async meetOthers(isStarting: () => boolean): Promise<void> {
+    await this.#peers?.meet(isStarting);
+  }
+
+  /** Call it before the engine stops. */
+  async stop(): Promise<void> {
+    this.#peers?.stop();
+    await this.closeStore();
+    this.#history.stop();
+  }
+
+  async #openLate(): Promise<Opened | undefined> {
+    const { adapter, store, limits } = this.#context;
+    const ofEngine = await adapter.history?.(this.#history.listener, limits);
+    if (ofEngine !== undefined) return { store: ofEngine, name: `engine: ${adapter.engine}`, isEngine: true };
+
+    const local = this.opensEarly ? undefined : await this.#openOwn(store);
+    return local ?? this.#openOwn(memoryStore());
+  }
+
+  async #openOwn(store: Store | undefined): Promise<Opened | undefined> {
+    if (store?.history === undefined) return undefined;
+
+    const isOfEndpoint = store === this.#context.store;
+    const { rooms, claim } = isOfEndpoint ? this.#context : {};
+    const identity = (await rooms?.storeIdentity()) ?? (await identifyStore(store, claim, this.#context));
+    return this.#open(store, `${store.name}: ${identity}`);
+  }
+
+  async #open(store: Store | undefined, name: string): Promise<Opened | undefined> {
+    const { clock, random, logger, limits } = this.#context;
+    const { publish, subscribe } = this.#notices;
+    const { listener } = this.#history;
+
+    const opened = await store?.history?.({ clock, random, logger, limits, listener, publish, subscribe });
+    return opened && { store: opened, name, isEngine: false };
+  }
+}

@@ -1,0 +1,139 @@
+/** Linked nodes serve the history only from a place that they share. */
+
+import * as current from "simurgh";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { MemoryLogger } from "../support/channels/node.js";
+import { testSecret } from "../support/engines/pubsub-engines.js";
+import { newFolder } from "../support/history/file-history.js";
+import { ResumingClient } from "../support/history/resuming-client.js";
+import { lastRelease, loadRelease } from "../support/releases/releases.js";
+import { until } from "../support/wait.js";
+
+const { fileStore, memoryStore } = current;
+type Store = current.Store | undefined;
+
+interface Options {
+  readonly store?: Store;
+  readonly isOld?: boolean;
+  readonly hasHistory?: boolean;
+}
+
+async function start(name: string, options: Options, peers: readonly { address: string }[] = []) {
+  const { store, isOld = false, hasHistory = true } = options;
+  const code = isOld ? await loadRelease(lastRelease) : current;
+  const plain = code.channel<{ new_msg: object }>();
+  const room = (hasHistory ? (plain.history("new_msg") as unknown as typeof plain) : plain)
+    .join(() => ({ node: name }))
+    .on("new_msg", (ch, payload) => ch.broadcast("new_msg", Object(payload)));
+
+  const logger = new MemoryLogger();
+  const pubsub = code.mesh({ secret: testSecret, peers: peers.map(({ address }) => address) });
+  const sockets = { "/socket": code.socket().channel("room:*", room) };
+  const endpoint = code.createEndpoint({ name, sockets, pubsub, logger, ...(store && { store }) });
+  onTestFinished(() => endpoint.stop());
+
+  const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+  return { endpoint, port, logger, pubsub, address: `127.0.0.1:${pubsub.address?.port}` };
+}
+
+async function join(name: string, port: number): Promise<ResumingClient> {
+  const client = new ResumingClient(name, port);
+  onTestFinished(() => client.end());
+  await until(() => client.isJoined, `${name} has joined`);
+  return client;
+}
+
+/** Each client gets each message once. */
+async function expectExchange(...ports: readonly number[]): Promise<void> {
+  const clients = await Promise.all(ports.map((port, at) => join(`c${at}`, port)));
+
+  for (const n of [1, 2, 3]) {
+    for (const client of clients) client.push();
+    const hasAll = (client: ResumingClient) =>
+      clients.every(({ name }) => client.numbersOf(name).includes(n));
+    await until(() => clients.every(hasAll), "the messages arrive");
+  }
+  for (const { received } of clients) expect(received).toHaveLength(3 * clients.length);
+}
+
+const files = (folder = newFolder()) => fileStore({ folder });
+const withoutHistory = ({ rooms }: current.Store): Store => ({ name: "custom", rooms });
+const twice = (store: Store): [Store, Store] => [store, store];
+
+describe("two linked nodes with history", () => {
+  it.each<[string, () => [Store, Store]]>([
+    ["no store", () => twice(undefined)],
+    ["a memory store each", () => [memoryStore(), memoryStore()]],
+    ["a folder each", () => [files(), files()]],
+    ["files and no store", () => [files(), undefined]],
+    ["a store that keeps no history", () => twice(withoutHistory(memoryStore()))],
+  ])("and %s: the newer one isn't ready, names the flag, and serves none of it", async (_name, stores) => {
+    const [first, second] = stores();
+    const older = await start("older", { store: first });
+    const newer = await start("newer", { store: second }, [older]);
+
+    expect([older.endpoint.ready, newer.endpoint.ready]).toEqual([true, false]);
+    expect(JSON.stringify(newer.logger.lines)).toContain("--store files");
+    await expect(newer.endpoint.broadcast("room:1", "new_msg", {})).rejects.toThrow("history elsewhere");
+    await expect(newer.endpoint.history("room:1")).rejects.toThrow("history elsewhere");
+    await expectExchange(older.port);
+
+    await older.endpoint.stop();
+    await until(() => newer.endpoint.ready, "the newer node is ready");
+    await expectExchange(newer.port);
+  });
+
+  it.each<[string, () => [Store, Store]]>([
+    ["one memory store", () => twice(memoryStore())],
+    ["one folder", (folder = newFolder()) => [files(folder), files(folder)]],
+  ])("and %s serve it together", async (_name, stores) => {
+    const [first, second] = stores();
+    const older = await start("older", { store: first });
+    const newer = await start("newer", { store: second }, [older]);
+
+    expect([older.endpoint.ready, newer.endpoint.ready]).toEqual([true, true]);
+    await expectExchange(older.port, newer.port);
+  });
+
+  it.each([
+    ["this release", false],
+    ["the last release", true],
+  ])("that meet late: one of this release sends its clients away to one of %s", async (_name, isOld) => {
+    // The last release can't stand back, so it stays even if it's newer.
+    const before = isOld ? undefined : await start("staying", {});
+    const leaving = await start("leaving", {});
+    const staying = before ?? (await start("staying", { isOld }));
+    const client = await join("client", leaving.port);
+    client.port = staying.port;
+
+    staying.pubsub.connect(leaving.address);
+    await until(() => client.received.includes("told"), "the client is told");
+    expect([client.joins, leaving.endpoint.ready]).toEqual([["leaving", "staying"], false]);
+  });
+});
+
+describe("a deploy from the last release", () => {
+  it.each([
+    ["no store", () => undefined],
+    ["files", () => files()],
+  ])("is refused if its nodes replicate the history, and the new one has %s", async (_name, store) => {
+    const old = await start("old", { isOld: true });
+    const fresh = await start("new", { store: store() }, [old]);
+
+    expect(fresh.endpoint.ready).toBe(false);
+    expect(JSON.stringify(fresh.logger.lines)).toContain("stop all nodes once");
+    await expectExchange(old.port);
+  });
+
+  it("delivers once if the history is in a store, even beside a node without history", async () => {
+    // The last release takes it for a store on a server.
+    const store = { ...files(), name: "custom" };
+    const worker = await start("worker", { isOld: true, hasHistory: false });
+    const old = await start("old", { isOld: true, store }, [worker]);
+    const fresh = await start("new", { store }, [worker, old]);
+    await until(() => old.logger.at("info").some((line) => line.includes("handover began")), "it relays");
+
+    expect(fresh.endpoint.ready).toBe(true);
+    await expectExchange(old.port, fresh.port, worker.port);
+  });
+});
