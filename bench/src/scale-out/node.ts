@@ -32,7 +32,7 @@ const POSTGRES_PORT = 5_432;
 
 const entry = process.argv[2] ?? OWN_VERSION.entry;
 const wire = watchWire();
-const { channel, createEndpoint, lineLogger, mesh, presence, socket } = await importVersion();
+const { channel, createEndpoint, fileStore, lineLogger, mesh, presence, socket } = await importVersion();
 
 const people = presence();
 const plain = channel<{ said: { body: string } }>()
@@ -97,7 +97,7 @@ async function start(settings: NodeSettings): Promise<NodeAddress> {
     logger: lineLogger({ level: "error" }),
     store:
       storeUrl === undefined
-        ? entry.fileStore({ folder: sharedFolder(engine) })
+        ? fileStore({ folder: sharedFolder(engine) })
         : await createStore(entry, "postgres", storeUrl, "public"),
   });
   const { port } = await created.listen({ port: 0, host: "127.0.0.1" });
