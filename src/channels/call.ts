@@ -1,9 +1,10 @@
 import type { CallbackKind } from "../shared/error-hook.js";
 import type { OptionalPromise } from "../shared/optional-promise.js";
 import type { HandlerResult, MaybePromise, Reply } from "../shared/result.js";
+import type { Broadcast } from "./delivery/broadcast.js";
 import type { Message, Ref } from "./protocol/message.js";
 
-/** The ref of a push with an id is one of these prefixes and the id. `LATE`: the push is a retry, or has waited through an outage. */
+/** The ref of a push with an id is one of these prefixes and the id. `LATE`: the push is a retry. */
 const ONCE = "once:";
 const LATE = "late:";
 
@@ -31,6 +32,15 @@ export async function firstFailure(
   return outcomes.find((outcome) => outcome !== undefined);
 }
 
+/** What has become of a stored broadcast or a `ch.call`. `known`: an earlier run has stored it. `unconfirmed`: a retry can tell. */
+export type WriteOutcome = "stored" | "known" | "unconfirmed" | "refused";
+
+/** A broadcast without history, with the channel that it excludes. */
+export interface HeldBroadcast {
+  readonly broadcast: Broadcast;
+  readonly from: object | undefined;
+}
+
 /** One run of a callback of a channel, until it has returned or its promise has settled. */
 export class Call {
   /** The push of the client. Undefined for other callbacks, such as `info`. */
@@ -47,6 +57,14 @@ export class Call {
   actions: readonly string[] | undefined = undefined;
   /** Each `ch.call` of the handler. The push waits for them. Undefined before the first. */
   roomCalls: OptionalPromise<Reply>[] | undefined = undefined;
+  /** What the handler of a push with an id has stored. They never reject. Undefined before the first. */
+  writes: Promise<WriteOutcome>[] | undefined = undefined;
+  /** Whether the callback has sent a broadcast without history. */
+  hasBroadcast = false;
+  /** Such broadcasts of a retry, which wait for its `writes`. Undefined before the first. */
+  heldBroadcasts: HeldBroadcast[] | undefined = undefined;
+  /** Whether the pushes of the callback stand for a message of the history, whose position follows them. */
+  precedesPosition = false;
   /** What runs, and for which event. Only `onError` needs them. */
   kind: CallbackKind = "handler";
   event: string | undefined;
@@ -57,13 +75,18 @@ export class Call {
     this.event = message?.event;
   }
 
+  addWrite(outcome: Promise<WriteOutcome>): void {
+    this.writes ??= [];
+    this.writes.push(outcome);
+  }
+
   /** Says which callback runs next, if the call answers no push. */
   begin(kind: CallbackKind, event?: string): void {
     this.kind = kind;
     this.event = event;
   }
 
-  /** Whether the push may have been handled before, or was made long ago. */
+  /** Whether the push may have been handled before. */
   get isLate(): boolean {
     const ref = this.message?.ref;
     return typeof ref === "string" && ref.startsWith(LATE);

@@ -43,7 +43,7 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
   }
 
   limitHistory(since: string): void {
-    this.#channel.attachment(HistoryAccess)?.limit(since);
+    this.#channel.attachment(HistoryAccess)?.limit(since, this.topic);
   }
 
   push(event: string, payload: object): void {

@@ -12,6 +12,6 @@ export abstract class HistoryAccess implements ChannelAttachment {
 
   /** Reads `since` and the name. */
   abstract takeParams(channel: AttachedChannel, params: Payload): Payload;
-  /** Throws a TypeError if `since` is invalid. */
-  abstract limit(since: string): void;
+  /** Throws a TypeError if `since` is invalid, or belongs to another topic. */
+  abstract limit(since: string, topic: string): void;
 }

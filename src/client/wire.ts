@@ -38,7 +38,7 @@ export function bytesOf(payload: unknown): Uint8Array | undefined {
   return new Uint8Array(payload.buffer, payload.byteOffset, payload.byteLength);
 }
 
-/** Whether an event is in the history. A binary one has an empty join ref, and its position follows as another event. */
+/** Whether an event is in the history. A binary or intercepted one has an empty join ref, and its position follows as another event. */
 export function hasPosition([joinRef, position]: ServerMessage): boolean {
   return Boolean(position) || joinRef === "";
 }

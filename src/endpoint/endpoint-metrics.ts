@@ -97,7 +97,7 @@ function delayMetrics(core: EndpointCore): readonly Metric[] {
     counter("simurgh_replaced_messages_total", "Unsent messages replaced by a newer one.", replaced),
     counter(
       "simurgh_dropped_late_broadcasts_total",
-      "Broadcasts without history dropped because their push was retried or late.",
+      "Broadcasts without history dropped because their retried push may have been handled.",
       dropped,
     ),
     counter(

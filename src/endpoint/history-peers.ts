@@ -87,6 +87,12 @@ export class HistoryPeers implements HistoryCluster {
     return this.#conflict.isFenced;
   }
 
+  get readsTopicsOfPositions(): boolean {
+    return [...this.#heard.values()].every(
+      ({ release = 0, storesHistory }) => release >= RELEASE || (!storesHistory && !this.#place.isEngine),
+    );
+  }
+
   needsCopies(node: string): boolean {
     return this.#heard.get(node)?.history?.keeps !== this.#context.keeps;
   }

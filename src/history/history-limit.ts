@@ -1,16 +1,19 @@
 /** How far back a client or a user of the HTTP API may read. A limit is written like `since`. */
 
 import { parseSince, type Resumed } from "./log/replay.js";
-import { parsePosition } from "./position.js";
+import { parsePosition, withoutTopic, withTopic } from "./position.js";
 
-/** Throws a TypeError for an invalid limit, which could otherwise show the whole history. */
-export function requireLimit(limit: unknown): string {
-  if (typeof limit === "string" && (/^(-\d+)?$/.test(limit) || parsePosition(limit) !== undefined))
-    return limit;
+/** Returns the limit as the store reads it. Throws a TypeError for an invalid one, which could otherwise show the whole history. */
+export function requireLimit(given: unknown, topic: string): string {
+  const limit = typeof given === "string" ? withoutTopic(given) : undefined;
+  if (limit === undefined || (!/^(-\d+)?$/.test(limit) && parsePosition(limit) === undefined))
+    throw new TypeError(
+      'limitHistory accepts a position, "" for no earlier messages, or a count such as "-10"',
+    );
 
-  throw new TypeError(
-    'limitHistory accepts a position, "" for no earlier messages, or a count such as "-10"',
-  );
+  if (limit !== given && withTopic(limit, topic) !== given)
+    throw new TypeError("limitHistory got a position of another topic: save one for each topic");
+  return limit;
 }
 
 /** What was asked for with `since`, as far as it is allowed. Both end with the latest message, so the shorter one is part of the other. */

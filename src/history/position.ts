@@ -1,3 +1,5 @@
+import { textHash } from "../shared/text-hash.js";
+
 /**
  * A place in the log of a topic. The store changes the epoch whenever it may have lost messages, so two logs that have the same epoch at
  * the same offset are equal up to there.
@@ -31,4 +33,14 @@ export function parsePosition(text: string): Position | undefined {
   const [, epoch, digits] = pattern.exec(text) ?? [];
   if (epoch === undefined || digits === undefined) return undefined;
   return { epoch, offset: Number.parseInt(digits, 36) };
+}
+
+/** A position for the application, which may store it as a limit. It names its topic, so that a mix-up is noticed. */
+export function withTopic(position: string, topic: string): string {
+  return `${position}.${textHash(topic).toString(36)}`;
+}
+
+/** Reverses `withTopic`. Any other text stays as it is. */
+export function withoutTopic(text: string): string {
+  return text.replace(/(?<=^[a-z][0-9a-z]*-[0-9a-z]+)\.[0-9a-z]{1,7}$/, "");
 }

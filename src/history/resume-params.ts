@@ -1,4 +1,5 @@
 import type { Payload } from "../channels/delivery/broadcast.js";
+import { withoutTopic } from "./position.js";
 
 /** How a client joins a topic with history. */
 export interface Resume {
@@ -35,5 +36,5 @@ export function takeResume(
 /** Reads a position, optionally followed by a comma and the name of the client. */
 export function takeSince(text: string, name?: string): Resume {
   const [since, client] = text.split(",", 2);
-  return { since: since || undefined, client: client || name };
+  return { since: since ? withoutTopic(since) : undefined, client: client || name };
 }

@@ -43,8 +43,11 @@ export interface HistoryStore {
    * that other nodes have delivered by now, because a limit is measured from the latest one.
    */
   resume(topic: string, since?: string): Promise<void>;
-  /** Without `since` nothing was missed. `since` may also be a number of latest messages, such as `-50`. */
-  replay(topic: string, since?: string): Resumed;
+  /**
+   * Without `since` nothing was missed. `since` may also be a number of latest messages, such as `-50`. If the position was lost, the
+   * result SHOULD have all that may follow it, or with `isLimit`, only what certainly does.
+   */
+  replay(topic: string, since?: string, isLimit?: boolean): Resumed;
   /**
    * Removes all messages of a topic, which need not be open. When it resolves, this node replays them no more. Other nodes follow within
    * about a second; a node that is frozen or cut off, within about a second after it has connected again. A client that resumes from

@@ -82,7 +82,7 @@ function appendToHistory(
   if (!history?.keeps(topic, event)) return undefined;
   return history
     .append(Broadcast.of(topic, event, payload), undefined, id)
-    .then((outcome) => outcome === "kept");
+    .then((outcome) => outcome === "stored" || outcome === "known");
 }
 
 /** The same on all nodes. The digests are shortened, because the history stores each id. */

@@ -1,6 +1,7 @@
 /** The requests that read: presence, history and the nodes. */
 
 import { presenceEvents } from "../channels/protocol/presence.js";
+import { plainMessageOf, SimurghError } from "../shared/errors.js";
 import { type HttpAnswer, json } from "../shared/http-answer.js";
 import { type Call, topicInPath } from "./call.js";
 import { ApiFailure, forbidden } from "./failure.js";
@@ -35,8 +36,13 @@ export async function readHistory(call: Call): Promise<HttpAnswer> {
   const { history } = core.pubsub;
   if (history === undefined) throw new ApiFailure(404, "no_history", "no channel has history");
 
-  const limit = caller.kind === "user" ? await caller.historyLimit(topic) : undefined;
-  const page = await history.read(topic, query.get("since") ?? SINCE_DEFAULT, limit);
+  const user = caller.kind === "user" ? { limit: await caller.historyLimit(topic) } : undefined;
+  const page = await history
+    .read(topic, query.get("since") ?? SINCE_DEFAULT, user)
+    .catch((cause: unknown) => {
+      const isUnavailable = cause instanceof SimurghError && cause.code.startsWith("history_");
+      throw isUnavailable ? new ApiFailure(503, "history_unavailable", plainMessageOf(cause)) : cause;
+    });
   const messages = page.messages.filter(({ event }) => !isHidden(call, topic, event));
   return json(200, { ...page, messages });
 }

@@ -32,7 +32,7 @@ export interface Handlers {
 
 export class RouteMetrics {
   channels = 0;
-  /** Broadcasts without history that were dropped, because their push was retried or late. */
+  /** Broadcasts without history that were dropped, because their retried push may have been handled. */
   droppedBroadcasts = 0;
   /** The events of those that the log has named. */
   readonly droppedEvents = new Set<string>();

@@ -193,8 +193,7 @@ it("a handle that joins while a rejoin waits gets stored events only once that j
   expect([earlier, later]).toEqual([events, []]);
 
   await pass(3_000);
-  // The server replays no intercepted events to a later handle.
-  expect([earlier, later]).toEqual([events, ["text", "bytes"]]);
+  expect([earlier, later]).toEqual([events, events]);
 });
 
 it("actions stay in order if the page closes while a rejoin waits", async () => {

@@ -103,17 +103,14 @@ describe("an event that is not kept, in a topic with history", () => {
     const typed = ada.lobby.push("typing", { n: 1 });
     await until(() => omar.heard.length === 2, "the event has arrived");
     network.cut();
-    await typed;
+    await expect(typed).rejects.toThrow("possibly handled");
 
     await ada.lobby.push("say", { n: 2 });
     await until(() => omar.heard.includes("said 2"), "the next message");
     expect(omar.heard).toEqual(["said 0", "typing 1", "said 2"]);
   });
 
-  it.each([
-    [2_000, ["said 0", "typing 1", "said 2"]],
-    [30_000, ["said 0", "said 2"]],
-  ])("after an outage of %i ms: %j", async (outageMs, expected) => {
+  it.each([2_000, 30_000])("is broadcast after an outage of %i ms", async (outageMs) => {
     const { enter } = await serve();
     const { network, transport } = breakable();
     const [ada, omar] = await Promise.all([enter("ada", { transport }), enter("omar")]);
@@ -129,7 +126,7 @@ describe("an event that is not kept, in a topic with history", () => {
 
     await Promise.all(replies);
     await until(() => omar.heard.includes("said 2"), "the kept message");
-    expect(omar.heard).toEqual(expected);
+    expect(omar.heard).toEqual(["said 0", "typing 1", "said 2"]);
   });
 });
 

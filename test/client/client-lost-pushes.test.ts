@@ -366,7 +366,7 @@ describe("a failed push", () => {
   });
 });
 
-it("a late push reaches a topic with history, and its other broadcasts are counted and logged once", async () => {
+it("a push that has waited through a long outage is no retry, so all its broadcasts arrive", async () => {
   const { node, client, network } = await open();
   const [chat, inbox] = [client.channel("chat:1"), client.channel("inbox")];
   const heard: string[] = [];
@@ -381,12 +381,8 @@ it("a late push reaches a topic with history, and its other broadcasts are count
     await pass(500);
   }
 
-  expect(heard).toEqual(["mentioned", "mentioned"]);
-  expect(node.log.filter((line) => line.includes("late push dropped"))).toEqual([
-    expect.stringContaining("waved from chat:*"),
-    expect.stringContaining("mentioned from chat:*"),
-  ]);
-  expect(node.core.metrics.routes.get("chat:*")?.droppedBroadcasts).toBe(4);
+  expect(heard).toEqual(["waved", "mentioned", "waved", "mentioned"]);
+  expect(node.core.metrics.routes.get("chat:*")?.droppedBroadcasts).toBe(0);
 });
 
 describe("an effect that pushes during a sign-in doesn't push again when the params change", () => {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { withoutTopic } from "../../src/history/position.js";
 import { channel, createEndpoint, type EndpointOptions, socket, stop } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { answerOf, useOfficialClients } from "../support/chat/chat-client.js";
@@ -137,7 +138,7 @@ describe("a topic with history", () => {
     await until(() => follower.received.length === 3, "the last message");
     expect(follower.received).toEqual([1, new ArrayBuffer(1), 3]);
     const { position } = await endpoint.history("room:1", "");
-    await until(() => follower.position === position, "the latest position");
+    await until(() => follower.position === withoutTopic(position), "the latest position");
   });
 
   it("sends all new messages in order if `intercept` handles some, with the position after each", async () => {
@@ -150,7 +151,7 @@ describe("a topic with history", () => {
         ch.push("new_msg", message);
       });
     const { endpoint, port } = await start({ sockets: { "/socket": socket().channel("room:*", filtered) } });
-    const latest = async () => (await endpoint.history("room:1", "")).position;
+    const latest = async () => withoutTopic((await endpoint.history("room:1", "")).position);
     const follower = await new Follower(await connect(port)).join();
     endpoint.broadcast("room:1", "new_msg", { n: 1 });
     await until(

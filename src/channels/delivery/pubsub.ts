@@ -242,13 +242,14 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
 
   /** Sends to all subscribers on all nodes except `from`. Throws if the payload cannot be sent. */
   broadcast(topic: string, event: string, payload: object, from?: object): void {
-    const send = (): void => this.#send(Broadcast.of(topic, event, payload), from);
+    const send = (): void => this.send(Broadcast.of(topic, event, payload), from);
     // Nodes tell each other of themselves by topics with this prefix.
     if (topic.startsWith("phx")) send();
     else traced(traces.broadcast, { topic, event }, send);
   }
 
-  #send(broadcast: Broadcast, from: object | undefined): void {
+  /** Like `broadcast`, without a trace. */
+  send(broadcast: Broadcast, from: object | undefined): void {
     // Other nodes first, as in Phoenix: if the engine refuses the message, no client receives it.
     const returned: unknown = this.#adapter.publish(broadcast.topic, broadcast.encode());
     if (returned !== undefined) onRejection(returned, this.#reporter("engine failed to publish"));

@@ -24,24 +24,28 @@ export function createTombstone(random: { bytes(count: number): Uint8Array }): K
 }
 
 /**
- * Where to continue for someone whose position the server has lost: at the first gap, because the server still has what came before it.
- * Undefined if no gap explains the position.
+ * Where a position has left the log that the server has lost: at a gap, because the server still has what came before that. Of several
+ * gaps, the first one hides no later message, and the last one shows no earlier message. Undefined if no gap explains the position.
  */
-function branchPoint(log: MessageLog, lost: Position): Position | undefined {
-  const index = log.after(log.base.offset).findIndex(isGap);
-  const gapOffset = log.base.offset + index + 1;
-  if (index < 0 || gapOffset > lost.offset) return undefined;
+function branchPoint(log: MessageLog, lost: Position, isLimit: boolean): Position | undefined {
+  const candidates = log.after(log.base.offset).slice(0, Math.max(0, lost.offset - log.base.offset));
+  const index = isLimit ? candidates.findLastIndex(isGap) : candidates.findIndex(isGap);
+  if (index < 0) return undefined;
 
-  return log.before(log.last.offset - gapOffset + 1);
+  return log.before(log.last.offset - log.base.offset - index);
 }
 
 /** What a client missed. It has not recovered if a gap follows its position, and still gets the messages on both sides. */
-export function readAcrossGaps(log: MessageLog | undefined, since: string | undefined): Resumed {
+export function readAcrossGaps(
+  log: MessageLog | undefined,
+  since: string | undefined,
+  isLimit = false,
+): Resumed {
   const from = parseSince(since);
   const hasPosition = typeof from === "object";
 
   const isLost = hasPosition && log !== undefined && !log.contains(from);
-  const branch = isLost ? branchPoint(log, from) : undefined;
+  const branch = isLost ? branchPoint(log, from, isLimit) : undefined;
   const read = readLog(log, branch === undefined ? since : formatPosition(branch));
   if (log === undefined || !read.messages.some(isGap)) return read;
 

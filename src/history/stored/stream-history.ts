@@ -110,8 +110,8 @@ export abstract class StreamHistory implements HistoryStore {
     return this.#streamOf(topic).resume(since);
   }
 
-  replay(topic: string, since?: string): Resumed {
-    return readAcrossGaps(this.#streamOf(topic).log, since);
+  replay(topic: string, since?: string, isLimit = false): Resumed {
+    return readAcrossGaps(this.#streamOf(topic).log, since, isLimit);
   }
 
   async erase(topic: string): Promise<void> {

@@ -135,6 +135,7 @@ export class RoomEntry {
     const enterRefusal = await this.#enter(channel, maintenance);
     if (enterRefusal !== undefined) return enterRefusal;
 
+    if (!(await room.hasBoundaries())) return failures.historyUnavailable;
     await room.clients.prepareToAdd();
     if (this.#outcome.kind !== "alive") return undefined;
 

@@ -1,7 +1,10 @@
 import { Broadcast } from "../../channels/delivery/broadcast.js";
+import { isBoundary } from "../../history/boundaries.js";
 import type { NodeHistory } from "../../history/node-history.js";
+import { LATEST } from "../../history/position.js";
 import type { Logger } from "../../shared/logger.js";
-import type { HistoryBroadcast } from "../record.js";
+import { boundaryOf } from "../commit/history-id.js";
+import type { HistoryBroadcast, RoomHead } from "../record.js";
 
 /** Gives the outbox of a room to the history. Several nodes may send the same broadcast: the history keeps it once, by its id. */
 export class HistorySender {
@@ -10,6 +13,7 @@ export class HistorySender {
   readonly #logger: Logger;
   /** By the id in the history. */
   #progress = new Map<string, "sending" | "stored">();
+  #catchingUp: { readonly epoch: string; readonly isDone: Promise<boolean> } | undefined = undefined;
 
   constructor(topic: string, history: NodeHistory | undefined, logger: Logger) {
     this.#logger = logger;
@@ -35,21 +39,66 @@ export class HistorySender {
     }
   }
 
-  async #sendOne({ event, payload, historyId }: HistoryBroadcast): Promise<void> {
+  /** Resolves with whether this node has the boundaries that precede a room. It asks the store once for each room. */
+  catchUp({ epoch, outbox }: RoomHead): Promise<boolean> {
+    if (this.#catchingUp?.epoch !== epoch) this.#catchingUp = { epoch, isDone: this.#catchUp(outbox) };
+    return this.#catchingUp.isDone;
+  }
+
+  /** Call it before the record of an ended room is removed. Rejects if the history fails. */
+  async closeRoom({ endTag }: RoomHead): Promise<void> {
+    if (endTag !== undefined) await this.#keep(boundaryOf("next", endTag));
+  }
+
+  async #catchUp(outbox: readonly HistoryBroadcast[]): Promise<boolean> {
+    const history = this.#history;
     const topic = this.#topic;
+    if (!history?.has(topic)) return true;
+
+    // Their writer may be slow or dead. What precedes a boundary must be stored before it.
+    const count = outbox.findLastIndex(({ historyId }) => isBoundary(historyId)) + 1;
+    try {
+      await Promise.all(
+        outbox.slice(0, count).map((broadcast) => this.#keep(broadcast).catch(ignoreHopeless)),
+      );
+      await history.open(topic, LATEST).finally(() => history.close(topic));
+      return true;
+    } catch (cause) {
+      this.#logger.error("broadcast not kept", { topic, error: String(cause) });
+      this.#catchingUp = undefined;
+      return false;
+    }
+  }
+
+  async #keep({ event, payload, historyId }: HistoryBroadcast): Promise<void> {
+    const topic = this.#topic;
+    // If a later release keeps the event no more, there is nothing to store.
+    const isKept = isBoundary(historyId) ? this.#history?.has(topic) : this.#history?.keeps(topic, event);
+    if (isKept) await this.#history?.keep(Broadcast.of(topic, event, payload), historyId);
+  }
+
+  async #sendOne(broadcast: HistoryBroadcast): Promise<void> {
+    const topic = this.#topic;
+    const { historyId } = broadcast;
 
     try {
-      // If a later release keeps the event no more, there is nothing to store.
-      if (this.#history?.keeps(topic, event))
-        await this.#history.keep(Broadcast.of(topic, event, payload), historyId);
+      await this.#keep(broadcast);
       this.#progress.set(historyId, "stored");
     } catch (cause) {
       this.#logger.error("broadcast not kept", { topic, error: String(cause) });
 
-      // The history will never accept this one, and it would fill the outbox for ever.
-      const isHopeless = Object(cause).code === "payload_too_large";
-      if (isHopeless) this.#progress.set(historyId, "stored");
+      if (isHopeless(cause)) this.#progress.set(historyId, "stored");
       else this.#progress.delete(historyId);
     }
   }
+}
+
+/** The history will never accept such a broadcast, and it would fill the outbox for ever. */
+function isHopeless(cause: unknown): boolean {
+  return Object(cause).code === "payload_too_large";
+}
+
+/** The writer logs it. */
+function ignoreHopeless(cause: unknown): void {
+  if (!isHopeless(cause)) throw cause;
 }

@@ -1,3 +1,6 @@
+import { BOUNDARY_EVENT, boundaryId } from "../../history/boundaries.js";
+import type { HistoryBroadcast } from "../record.js";
+
 /** Where a broadcast stands among those of its room. */
 export interface Place {
   /** The version of its commit. */
@@ -22,4 +25,12 @@ export function placeOf(historyId: string): Place | undefined {
 /** Negative if `a` comes first. */
 export function comparePlaces(a: Place, b: Place): number {
   return a.version - b.version || a.index - b.index;
+}
+
+/**
+ * A room's end has two boundaries. The second one comes when the next room begins, or when the ended one is removed. It hides what
+ * handlers and final tasks have broadcast after the end.
+ */
+export function boundaryOf(which: "end" | "next", endTag: string): HistoryBroadcast {
+  return { event: BOUNDARY_EVENT, payload: {}, historyId: boundaryId(`${which}#${endTag}`) };
 }

@@ -7,10 +7,10 @@ import type { SimulatedServer } from "./server.js";
 export const recoveryMs = 90_000;
 
 /**
- * A push waits 10 seconds for the connection, and then for the rate that the server asks for. If the server sends it back for that
+ * A push waits 10 seconds for the connection, or 60 in a topic with history, and then for the rate that the server asks for. If the server sends it back for that
  * rate, a plain push can wait for a connection again.
  */
-const delayMsMax = { typing: 15_000, plain: 21_000, kept: 0 };
+const delayMsMax = { typing: 65_000, plain: 21_000, kept: 0 };
 
 /** Every topic that the page wants is joined, or has an error that says why not. */
 export function checkTopics({ client, plain, members, readers, user, signingIn }: Page): string[] {

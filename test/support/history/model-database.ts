@@ -13,8 +13,10 @@ export type Carry = <Result>(run: () => Result) => Promise<Result>;
 export class ModelDatabase {
   readonly #streams = new Map<string, StreamEntry[]>();
   #crashes = 0;
+  isDown = false;
 
-  historyFor(host: StoreHistoryHost, carry: Carry): PolledHistory {
+  historyFor(host: StoreHistoryHost, carryRequest: Carry): PolledHistory {
+    const carry: Carry = (run) => (this.isDown ? Promise.reject(new Error("down")) : carryRequest(run));
     const database: HistoryDatabase = {
       positionsMax: 1_000,
       append: (stream, id, data) =>

@@ -1,12 +1,11 @@
-import { statSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { statSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import type { Cancel } from "../../../shared/clock.js";
 import { stackOf } from "../../../shared/errors.js";
-import { SingleFlight } from "../../../shared/single-flight.js";
-import { isWrittenBefore, list, unless } from "../disk.js";
+import { isWrittenBefore, list, unlessSync } from "../disk.js";
 import { EMPTY_BYTES_MAX } from "./lines.js";
 import { TOPIC_DISK_BYTES, type TopicFiles } from "./topic-files.js";
 import { type FileName, NEW_FOLDER_PREFIX, TopicFolder } from "./topic-folder.js";
@@ -41,7 +40,7 @@ export class Tidying {
   readonly #periodMs: number;
   readonly #bytesMax: number;
   readonly #cancel: Cancel;
-  readonly #flight = new SingleFlight();
+  #isRunning = false;
   #sliceEndsMs = 0;
   #isClosed = false;
 
@@ -55,7 +54,7 @@ export class Tidying {
 
   /** Call it after each operation that can write. */
   onWritten(): void {
-    if (this.#isOverdue) this.#start();
+    if (this.#isOverdue && !this.#isClosed) this.#start();
   }
 
   close(): void {
@@ -68,18 +67,25 @@ export class Tidying {
   }
 
   #start(): void {
-    void this.#flight.run(() => this.#tidy().catch((cause: unknown) => this.#warn(cause)));
+    if (this.#isRunning) return;
+
+    this.#isRunning = true;
+    void this.#tidy()
+      .catch((cause: unknown) => this.#warn(cause))
+      .then(() => {
+        this.#isRunning = false;
+        this.onWritten();
+      });
   }
 
   async #tidy(): Promise<void> {
     const { root } = this.#files;
     const stamp = join(root, STAMP);
-    const stampedAtMs = statSync(stamp, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-    if (!this.#isOverdue && Math.abs(this.#host.clock.now() - stampedAtMs) < this.#periodMs / 2) return;
+    if (!this.#isOverdue && this.#wasStampedLately(stamp)) return;
 
     this.#files.writtenBytes = 0;
     // A full disk needs its old files removed all the more.
-    await unless(["ENOENT", "ENOSPC", "EDQUOT"], () => writeFile(stamp, "", { mode: 0o600 }));
+    unlessSync(["ENOENT", "ENOSPC", "EDQUOT"], () => writeFileSync(stamp, "", { mode: 0o600 }));
 
     const topics: Topic[] = [];
     for (const key of await list(root)) {
@@ -87,6 +93,11 @@ export class Tidying {
       else if (/^[0-9a-f]{32}$/.test(key)) await this.#step(() => topics.push(...this.#tidyTopic(key)));
     }
     await this.#enforceLimit(topics);
+  }
+
+  #wasStampedLately(stamp: string): boolean {
+    const stampedAtMs = statSync(stamp, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    return Math.abs(this.#host.clock.now() - stampedAtMs) < this.#periodMs / 2;
   }
 
   /** Returns the topic, unless it's gone. */

@@ -25,6 +25,18 @@ interface AppendRow {
   readonly number: string;
 }
 
+interface ProbeRow {
+  readonly key: string;
+  readonly epoch: string;
+  readonly number: string;
+  readonly has_messages: "t" | "f" | null;
+}
+
+interface Probe {
+  readonly last: Position;
+  readonly hasMessages: boolean;
+}
+
 interface ReadRow {
   readonly last_epoch: string;
   readonly last_number: string;
@@ -63,6 +75,7 @@ export class PostgresLog implements HistoryDatabase {
     (appends: readonly Append[]) => this.#appendAll(appends),
     ({ message }) => message?.data.length ?? 0,
   );
+  readonly #probes = new Batcher((streams: readonly string[]) => this.#probeAll(streams));
 
   constructor(database: Database, settings: DatabaseSettings, host: Pick<StoreHistoryHost, "limits">) {
     this.#database = database;
@@ -88,6 +101,9 @@ export class PostgresLog implements HistoryDatabase {
   }
 
   async read(stream: string, after?: number): Promise<StreamPage> {
+    const quietAt = after === undefined ? await this.#findIfQuiet(stream) : undefined;
+    if (quietAt !== undefined) return { last: quietAt, entries: [] };
+
     let rows = await this.#select(stream, after);
     if (rows.length === 0) {
       await this.#appends.add({ stream });
@@ -124,6 +140,37 @@ export class PostgresLog implements HistoryDatabase {
     this.#database.close();
   }
 
+  /** The position of a stream without messages. Most topics that a node opens have none, and these requests share their statements. */
+  async #findIfQuiet(stream: string): Promise<Position | undefined> {
+    const found = await this.#probes.add(stream);
+    if (found !== undefined) return found.hasMessages ? undefined : found.last;
+
+    const { position } = await this.#appends.add({ stream });
+    return position.offset === 0 ? position : undefined;
+  }
+
+  async #probeAll(streams: readonly string[]): Promise<(Probe | undefined)[]> {
+    const rows = await this.#database.queryCurrent<ProbeRow>(
+      `select t.key, t.epoch, t.number, (
+        select m.expires_at > now() from ${this.#schema}.messages m where m.key = t.key and m.number = t.number
+      ) as has_messages
+      from ${this.#schema}.topics t where t.key = any(${literalArray(streams)}) and ${this.#isUsable}`,
+    );
+
+    const probes = new Map(
+      rows.map(({ key, epoch, number, has_messages }) => [
+        key,
+        { last: { epoch, offset: Number(number) }, hasMessages: has_messages === "t" },
+      ]),
+    );
+    return streams.map((stream) => probes.get(stream));
+  }
+
+  /** False if the row `t` needs to be brought up to date. */
+  get #isUsable(): string {
+    return `t.store_epoch = (select ${this.#schema}.current_epoch()) and t.expires_at > now() + ${this.#positionMs / 3} * interval '1 ms'`;
+  }
+
   /**
    * The rows keep the hashes of their ids until they expire, so that a retried push does not bring its message back. Appends delete
    * old rows, so this takes their lock first.
@@ -152,8 +199,7 @@ export class PostgresLog implements HistoryDatabase {
       from ${this.#schema}.topics t
       left join ${this.#schema}.messages m on m.key = t.key and m.number > greatest(${after ?? 0}, t.number - ${messagesMax})
         and m.bytes_until > t.bytes - ${bytesMax} and m.expires_at > now()
-      where t.key = ${literal(stream)} and t.store_epoch = (select ${this.#schema}.current_epoch())
-        and t.expires_at > now() + ${this.#positionMs / 3} * interval '1 ms'
+      where t.key = ${literal(stream)} and ${this.#isUsable}
       order by m.number desc`,
     );
   }

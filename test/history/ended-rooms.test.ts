@@ -1,0 +1,117 @@
+/** Who reads the messages of a room that has ended. */
+
+import { channel, type EndpointOptions } from "simurgh";
+import { describe, expect, it } from "vitest";
+import { z } from "zod";
+import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+
+const cluster = useRoomCluster();
+const text = z.object({ text: z.string() });
+
+const visit = channel<{ said: { text: string } }>()
+  .history("said")
+  .state(() => ({}), { idleMs: 5_000 })
+  .join()
+  .action("say", text, (room, said) => room.broadcast("said", said))
+  .action("end", (room) => {
+    room.broadcast("said", { text: "old: goodbye" });
+    room.end();
+  })
+  .action("end soon", (room) => room.after(100, "end"))
+  .timer("end", (room) => room.end())
+  .on("chat", text, (ch, said) => ch.broadcast("said", said));
+
+const options: Partial<EndpointOptions> = { history: { ttlMs: 3_600_000 } };
+const call = (node: RoomNode, name: string, said?: string) =>
+  settled(node.endpoint.room("room:1").call(name, { text: said }));
+
+async function read(node: RoomNode, since = "-50") {
+  const client = await node.join("room:1", "Next", { since });
+  await pass(1_500);
+  return { texts: client.payloads("said").map(({ text }) => text), notice: client.payloads("history")[0] };
+}
+
+/** Three nodes, and a room with two messages. A subscriber keeps the last node's copy open. */
+async function startVisit() {
+  const nodes = await cluster().startThree(visit, options);
+  nodes[2].endpoint.subscribe("room:1", () => {});
+  const client = await nodes[0].join("room:1", "Last", { since: "" });
+  const start = client.position;
+
+  await client.ask("chat", { text: "old: from a handler" }, "once:1");
+  await client.ask("say", { text: "old: from an action" });
+  return { nodes, client, start };
+}
+
+type Visit = Awaited<ReturnType<typeof startVisit>>;
+
+const endings: Record<string, (visit: Visit) => Promise<unknown>> = {
+  "an action": ({ client }) => client.ask("end"),
+  "a timer": ({ client }) => client.ask("end soon").then(() => pass(200)),
+  "an action, and a message follows": async ({ client, nodes }) => {
+    await client.ask("end");
+    await pass(3_000);
+    await settled(nodes[1].core.broadcast("room:1", "said", { text: "old: summary" }));
+  },
+  "an action, a message follows, and its record is removed": async (visit) => {
+    await endings["an action, and a message follows"]?.(visit);
+    await passInLeaps(200_000);
+    expect((await (await cluster().open()).read("room:1")).record).toBeUndefined();
+  },
+  "a writer that cannot reach the history": async ({ nodes }) => {
+    const [owner] = await cluster().ownerAndOthers(() => call(nodes[0], "say", "old: more"));
+    await pass(1_500);
+    owner.lacksHistory = true;
+    void owner.endpoint.room("room:1").call("end");
+    await pass(20);
+    owner.kill();
+  },
+  "an action of which a node gets no notice": ({ client, nodes }) => {
+    nodes[2].missesMessages = true;
+    return client.ask("chat", { text: "old: unheard" }, "once:2").then(() => client.ask("end"));
+  },
+};
+
+describe.each(Object.entries(endings))("after a room was ended by %s", (_name, end) => {
+  it.each(["the latest", "an old position"])(
+    "the next room's client reads nothing of it with %s",
+    async (how) => {
+      const visit = await startVisit();
+      await end(visit);
+      const node = cluster().live.at(-1) ?? expect.fail();
+
+      const { texts, notice } = await read(node, how === "the latest" ? "-50" : visit.start);
+      expect(texts).toEqual([]);
+      expect(notice).toEqual({ recovered: how === "the latest", count: 0 });
+    },
+  );
+});
+
+describe("the next room", () => {
+  it("has its own history, also from before its first client", async () => {
+    const { nodes, client } = await startVisit();
+    await client.ask("end");
+    await call(nodes[1], "say", "new");
+
+    expect((await read(nodes[2])).texts).toEqual(["new"]);
+  });
+
+  it("hides the messages from the API's users, but not from the server", async () => {
+    const { nodes, client } = await startVisit();
+    await client.ask("end");
+    await pass(100);
+    const { history = expect.fail() } = nodes[1].core.pubsub;
+
+    expect((await settled(history.read("room:1", "-50", { limit: undefined }))).messages).toEqual([]);
+    expect((await settled(nodes[1].endpoint.history("room:1"))).messages).toHaveLength(3);
+  });
+
+  it("keeps the history of a room that has only expired", async () => {
+    const { nodes, client } = await startVisit();
+    client.session.onClose();
+    await pass(20_000);
+    expect(await settled(nodes[0].endpoint.room("room:1").state())).toBeUndefined();
+
+    expect((await read(nodes[1])).texts).toHaveLength(2);
+  });
+});
