@@ -71,7 +71,7 @@ export interface PubSubAdapter {
    * Like `publish`, for a message that is in the history. It MUST reach the nodes for which `needsIt` is true, and MAY reach others. Without
    * this method, the old nodes miss these messages during a deploy that adds history.
    */
-  publishCopy?(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void;
+  publishCopy?(topic: string, data: Uint8Array, needsIt: (node?: string) => boolean): void;
   /**
    * The history that the engine's server keeps, or undefined if it keeps none. Called once after `start`, unless the store has one on a
    * server. It is stopped before the engine. May reject with a `SimurghError`.

@@ -93,8 +93,13 @@ export class HistoryPeers implements HistoryCluster {
     );
   }
 
-  needsCopies(node: string): boolean {
-    return this.#heard.get(node)?.history?.keeps !== this.#context.keeps;
+  needsCopies(node = ""): boolean {
+    const status = this.#heard.get(node);
+    if (status?.history?.keeps === this.#context.keeps) return false;
+    if (this.#context.adapter.engine !== "redis" || this.#place.isEngine) return true;
+
+    // Redis gives a copy to every node, and one of the previous release would deliver it beside the original from its store.
+    return status !== undefined && ![...this.#heard.values()].some(isEarlierInStore);
   }
 
   /** Resolves when the linked nodes have answered, or have had the time for it. */
@@ -165,6 +170,10 @@ export class HistoryPeers implements HistoryCluster {
 
     this.#context.logger.error(message, { store: this.#place.name, peer: node, peerStore: store, fix });
   }
+}
+
+function isEarlierInStore({ release = 0, storesHistory }: Status): boolean {
+  return release < RELEASE && storesHistory;
 }
 
 function mayReplicate({ release = 0, storesHistory }: Status): boolean {

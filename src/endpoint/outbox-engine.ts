@@ -73,7 +73,7 @@ export class OutboxEngine implements PubSubAdapter {
     if (!this.#isAlone) this.#current.publish(topic, data);
   }
 
-  publishCopy(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void {
+  publishCopy(topic: string, data: Uint8Array, needsIt: (node?: string) => boolean): void {
     if (!this.#isAlone) this.#current.publishCopy?.(topic, data, needsIt);
   }
 

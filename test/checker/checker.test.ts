@@ -48,8 +48,8 @@ describe.skipIf(programs.some(({ missing }) => missing)).concurrent("the checker
     const { code, output } = await check(line);
 
     expect(output).toContain("2 of 2 seeds held");
-    expect(output).toContain("with mesh and store postgres;");
-    expect(output).toContain("with nats and store nats;");
+    expect(output).toContain("with mesh and store nats;");
+    expect(output).toContain("with nats and store postgres;");
     expect(code).toBe(0);
   });
 

@@ -104,7 +104,7 @@ export class BrokerEngine implements PubSubAdapter {
     this.#publish({ name: this.#nameOf(topic), data });
   }
 
-  publishCopy(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void {
+  publishCopy(topic: string, data: Uint8Array, needsIt: (node?: string) => boolean): void {
     if (this.#run?.membership.mayHave(needsIt))
       this.#publish({ name: this.#nameOf(topic), data, isCopy: true });
   }

@@ -59,9 +59,11 @@ export class Membership {
     return this.#members.has(this.#host.nodeName);
   }
 
-  /** Whether a node may match, which is also possible while this node hasn't heard all of them. */
-  mayHave(matches: (node: string) => boolean): boolean {
-    return this.#listenedPeriods <= silentPeriods || this.names().some(matches);
+  /** Whether a node matches. While this node may not have heard all of them, `matches` is also asked for one without a name. */
+  mayHave(matches: (node?: string) => boolean): boolean {
+    return (
+      (this.#listenedPeriods <= silentPeriods && matches()) || this.names().some((node) => matches(node))
+    );
   }
 
   /** Undefined for an unknown node. */

@@ -268,7 +268,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   }
 
   /** Sends a message of the history to the nodes that may not get it from there, at most once. Errors are logged. */
-  sendCopy(topic: string, data: Uint8Array, needsIt: (node: string) => boolean): void {
+  sendCopy(topic: string, data: Uint8Array, needsIt: (node?: string) => boolean): void {
     try {
       this.#adapter.publishCopy?.(topic, data, needsIt);
     } catch (cause) {

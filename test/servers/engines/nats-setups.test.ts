@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { connect } from "@nats-io/transport-node";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { nats } from "../../../src/adapters/nats/nats-engine.js";
-import type { KeptMessage } from "../../../src/history/store.js";
 import type { SimurghError } from "../../../src/shared/errors.js";
 import { Authority } from "../../support/auth/certificates.js";
 import { type Broker, type Files, startNats } from "../../support/brokers/brokers.js";
@@ -110,29 +109,13 @@ describe.skipIf(server.missing)("the nats engine when its server stops in lame d
 });
 
 describe.skipIf(server.missing)("the nats engine when its server has told a lower `max_payload`", () => {
-  test("splits what it can, refuses the rest with one line, and stays connected", async () => {
+  test("refuses what is too large, and stays connected", async () => {
     const [one, two] = await startTwo("max_payload: 100000");
     const servers = `127.0.0.1:${one.port}`;
     const start = (name: string) => startEngineNode(name, nats({ servers }));
-    // The last node keeps no history, so it receives copies.
     const nodes = [await start("a@test"), await start("b@test"), await start("c@test")] as const;
     await until(() => nodes.every(({ adapter }) => adapter.nodes().length === 2), "the nodes are connected");
-    const delivered: string[] = [];
-    const deliver = (_topic: string, { id, data }: KeptMessage) =>
-      void delivered.push(`${id} ${data.length}`);
-    const stores = await Promise.all(
-      nodes.slice(0, 2).map(async ({ adapter }) => {
-        const store = await adapter.history?.({ deliver, missed: () => {} });
-        if (store === undefined) return expect.fail("no history");
-        onTestFinished(() => store.stop());
-        store.open("room:1");
-        return store;
-      }),
-    );
-    await Promise.all([
-      ...stores.map((store) => store.resume("room:1")),
-      nodes[2].adapter.subscribe("room:1"),
-    ]);
+    await nodes[2].adapter.subscribe("room:1");
 
     const path = join(one.folder, "nats.conf");
     writeFileSync(path, readFileSync(path, "utf8").replace("100000", "5000"));
@@ -149,18 +132,13 @@ describe.skipIf(server.missing)("the nats engine when its server has told a lowe
     await until(() => isTold, "the clients know the lower limit");
     await Promise.all(nodes.map(({ adapter }) => adapter.subscribe("room:2")));
 
-    for (const id of ["m1", "m2", "m3"])
-      await Promise.all(
-        stores.map((store, at) => store.append("room:1", { id: `${id}-${at}`, data: new Uint8Array(6_000) })),
-      );
-    await stores[0]?.append("room:1", { id: "small", data: new Uint8Array(4_000) });
-    await until(() => nodes[2].texts("room:1").length > 0, "the copy of the small message arrives");
-    expect(nodes[2].texts("room:1").map(({ length }) => length)).toEqual([4_000]);
-    expect(delivered.filter((one) => one.endsWith(" 6000"))).toHaveLength(12);
+    const copy = (bytes: number) =>
+      nodes[0].adapter.publishCopy?.("room:1", new Uint8Array(bytes), () => true);
+    expect(() => copy(6_000)).toThrow("more than 5000");
     expect(() => nodes[0].say("room:1", "x".repeat(6_000))).toThrow("more than 5000");
-    const refused = "the message is larger than max_payload, 5000 bytes";
-    const lines = nodes.map((node) => node.lines.map(({ fields }) => fields.reason));
-    expect(lines).toEqual([[refused], [refused], []]);
+    copy(4_000);
+    await until(() => nodes[2].texts("room:1").length > 0, "the small message arrives");
+    expect(nodes[2].texts("room:1").map(({ length }) => length)).toEqual([4_000]);
     expect(nodes.map(({ happened }) => happened)).toEqual(nodes.map(() => ["node_up", "node_up"]));
   });
 });

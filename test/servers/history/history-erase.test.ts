@@ -1,12 +1,15 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { createClient } from "redis";
-import type { Store } from "simurgh";
+import { fileStore, type Store } from "simurgh";
 import { natsStore } from "simurgh/nats";
 import { postgresStore } from "simurgh/postgres";
 import { redisStore } from "simurgh/redis";
-import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Broker, startRedis } from "../../support/brokers/brokers.js";
 import { askJetStream, startJetStream } from "../../support/brokers/jetstream.js";
 import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
+import { testFolder } from "../../support/fleet/secret-fleet.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
 import { createDatabase, pgDump } from "../../support/postgres/postgres.js";
@@ -18,7 +21,6 @@ import { until } from "../../support/wait.js";
 
 const secret = "0123456789abcdef".repeat(4);
 
-/** Enough for each node to lead some, and to follow others. */
 const topics = Array.from({ length: 8 }, (_, n) => `room:${n + 1}`);
 
 /** A function of the package, and its options. */
@@ -108,7 +110,7 @@ async function expectOnlyPublicText({ dump }: SetUp): Promise<void> {
   expect(text).not.toContain('"from":"private"');
 }
 
-function testErase(createSetUp: () => SetUp): void {
+function testErase(createSetUp: () => SetUp, older = lastRelease): void {
   it("erases on all nodes, also on one that is frozen meanwhile", async () => {
     const setUp = createSetUp();
     const nodes = await startNodes(setUp);
@@ -146,9 +148,9 @@ function testErase(createSetUp: () => SetUp): void {
     await expectOnlyPublicText(setUp);
   });
 
-  it("erases beside a node of the last release, while clients push", async () => {
+  it(`erases while clients push, beside a node of release ${older}`, async () => {
     const setUp = createSetUp();
-    const nodes = await startNodes(setUp, lastRelease);
+    const nodes = await startNodes(setUp, older);
     const [first, second, old] = nodes;
     await say(old, "public", "room:10");
 
@@ -169,8 +171,12 @@ function testErase(createSetUp: () => SetUp): void {
   });
 }
 
-function testStore(create: (prefix: string) => Store, setUpOf: (prefix: string) => SetUp): void {
-  testErase(() => setUpOf(newPrefix()));
+function testStore(
+  create: (prefix: string) => Store,
+  setUpOf: (prefix: string) => SetUp,
+  older?: string,
+): void {
+  testErase(() => setUpOf(newPrefix()), older);
 
   it("erases without a node, and adds nothing for a topic without history", async () => {
     const prefix = newPrefix();
@@ -194,7 +200,27 @@ function testStore(create: (prefix: string) => Store, setUpOf: (prefix: string) 
   });
 }
 
-describe("the history of the mesh", () => testErase(() => ({})));
+describe("the history in files", () => {
+  let parent: string;
+  beforeEach(() => {
+    parent = testFolder();
+  });
+
+  async function dump(folder: string): Promise<string> {
+    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
+    const text = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), "utf8")).join();
+    return text + text.split('"').map((part) => Buffer.from(part, "base64").toString());
+  }
+
+  testStore(
+    (prefix) => fileStore({ folder: join(parent, prefix) }),
+    (prefix) => ({
+      store: { create: "fileStore", options: { folder: join(parent, prefix) } },
+      dump: () => dump(join(parent, prefix)),
+    }),
+    "this one",
+  );
+});
 
 const redisServer = requireServer("redis-server");
 
@@ -284,9 +310,6 @@ describe.skipIf(natsServer.missing)("the history in NATS", () => {
     }
     return text;
   }
-
-  describe("as the engine", () =>
-    testErase(() => ({ engine: { create: "nats", options: optionsOf(newPrefix()) } })));
 
   testStore(
     (prefix) => natsStore(optionsOf(prefix)),

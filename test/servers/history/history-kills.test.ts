@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from "vitest";
 import { type Fleet, startFleet } from "../../support/fleet/fleet.js";
+import { testFolder } from "../../support/fleet/secret-fleet.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { runSimurgh } from "../../support/program.js";
 import { until } from "../../support/wait.js";
@@ -14,7 +15,13 @@ describe("a topic with history", () => {
 
   /** Starts three nodes, and clients that push continuously. */
   const start = async () => {
-    const fleet = await startFleet(["--balancer", "embedded", "--nodes", "3"], "history-app.mjs");
+    const env = { SIMURGH_STORE_FOLDER: testFolder() };
+    const fleet = await startFleet(
+      ["--balancer", "embedded", "--nodes", "3"],
+      "history-app.mjs",
+      undefined,
+      env,
+    );
     ends.push(() => fleet.end());
     await fleet.up.line("ready ");
     const clients = transports.map((transport, at) => new ResumingClient(`c${at}`, fleet.port, transport));

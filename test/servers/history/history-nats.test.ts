@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { nats } from "../../../src/adapters/nats/nats-engine.js";
 import { startNats } from "../../support/brokers/brokers.js";
 import { startFleet } from "../../support/fleet/fleet.js";
+import { testFolder } from "../../support/fleet/secret-fleet.js";
 import { useHistoryNodes } from "../../support/history/history-nodes.js";
 import { faultsOf, ResumingClient, untilCaughtUp } from "../../support/history/resuming-client.js";
 import { freePort } from "../../support/http.js";
@@ -53,7 +54,7 @@ describe.skipIf(server.missing)("a topic with history on NATS", () => {
     const broker = await startNats(server);
     ends.push(() => broker.end());
     const args = ["--balancer", "embedded", "--nodes", "3", "--engine", "nats"];
-    const env = { NATS_URL: `127.0.0.1:${broker.port}` };
+    const env = { NATS_URL: `127.0.0.1:${broker.port}`, SIMURGH_STORE_FOLDER: testFolder() };
     const fleet = await startFleet(args, "history-app.mjs", undefined, env);
     ends.push(() => fleet.end());
     await fleet.up.line("ready ");

@@ -6,7 +6,7 @@ import { local } from "../../../src/adapters/memory/local-engine.js";
 import { mesh } from "../../../src/adapters/mesh/mesh.js";
 import { releaseOutbox } from "../../../src/adapters/postgres/outbox/outbox-claim.js";
 import type { EndpointOptions } from "../../../src/endpoint/endpoint-types.js";
-import { channel, socket } from "../../../src/index.js";
+import { channel, memoryStore, socket } from "../../../src/index.js";
 import { postgres, postgresEngine, postgresStore } from "../../../src/postgres.js";
 import { useEndpoints } from "../../support/channels/endpoints.js";
 import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
@@ -154,10 +154,10 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
 
   it("all get each message before and during a split of the mesh", async () => {
     const database = await newDatabase();
-    const [left, right] = [newMesh(), newMesh()];
+    const [left, right, store] = [newMesh(), newMesh(), memoryStore()];
     const nodes = [
-      await start(database.url, { name: "a", pubsub: left }),
-      await start(database.url, { name: "b", pubsub: right }),
+      await start(database.url, { name: "a", pubsub: left, store }),
+      await start(database.url, { name: "b", pubsub: right, store }),
     ];
     left.connect(`127.0.0.1:${right.address?.port}`);
     await until(() => nodes.every(({ endpoint }) => endpoint.fleet().length === 2), "the nodes have met");
@@ -331,9 +331,9 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     async (role) => {
       const database = await newDatabase();
       const url = await asLeastRole(database);
-      const [left, right] = [newMesh(), newMesh()];
-      const first = await start(url, { name: "a", pubsub: left });
-      const starting = start(await roles[role](database, "second"), { name: "b", pubsub: right });
+      const [left, right, store] = [newMesh(), newMesh(), memoryStore()];
+      const first = await start(url, { name: "a", pubsub: left, store });
+      const starting = start(await roles[role](database, "second"), { name: "b", pubsub: right, store });
       await until(() => right.address, "the second node listens");
       const link = () => left.connect(`127.0.0.1:${right.address?.port}`);
       link();

@@ -1,6 +1,7 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import type * as main from "../../../src/index.js";
-import { startNats, startRedis } from "../../support/brokers/brokers.js";
+import { startRedis } from "../../support/brokers/brokers.js";
+import { startJetStream } from "../../support/brokers/jetstream.js";
 import { createDatabase, psql } from "../../support/postgres/postgres.js";
 import { lastRelease, loadRelease, type Release, readStored } from "../../support/releases/releases.js";
 import { thisRelease } from "../../support/releases/stored-app.js";
@@ -11,21 +12,25 @@ import { until } from "../../support/wait.js";
 const servers = { nats: requireServer("nats-server"), redis: requireServer("redis-server") };
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
-/** Resolves with a function that makes the engine of a release. */
+/** Resolves with functions that make the engine of a release, and its store if the engine keeps no history. */
 async function startBroker(engine: "nats" | "redis") {
-  const broker = await (engine === "nats" ? startNats(servers.nats) : startRedis(servers.redis));
+  const broker = await (engine === "nats" ? startJetStream(servers.nats) : startRedis(servers.redis));
   onTestFinished(() => broker.end());
+  const address = `127.0.0.1:${broker.port}`;
 
-  return (release: Release) =>
-    engine === "nats"
-      ? release.nats({ servers: `127.0.0.1:${broker.port}` })
-      : release.redis({ url: `redis://127.0.0.1:${broker.port}` });
+  if (engine === "redis")
+    return { engineOf: (release: Release) => release.redis({ url: `redis://${address}` }) };
+  return {
+    engineOf: (release: Release) => release.nats({ servers: address }),
+    storeOf: (release: Release) => release.natsStore({ servers: address }),
+  };
 }
 
 /** Nodes with a subscriber in one room. */
 async function start(
   engineOf: (release: Release) => main.PubSubAdapter,
   nodes: readonly (readonly [release: Release, keeps: boolean])[],
+  storeOf?: (release: Release) => main.Store,
 ) {
   const started: { readonly endpoint: main.Endpoint; readonly received: unknown[] }[] = [];
   for (const [at, [release, keeps]] of nodes.entries()) {
@@ -36,6 +41,7 @@ async function start(
       logger,
       sockets: { "/socket": release.socket().channel("room:*", joined) },
       pubsub: engineOf(release),
+      ...(storeOf && { store: storeOf(release) }),
     });
     onTestFinished(() => endpoint.stop());
     await endpoint.listen({ port: 0, host: "127.0.0.1" });
@@ -78,13 +84,13 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two rel
     ),
   ] as const)("exchange messages on %s %s", async (engine, _, older, newer) => {
     const before = await loadRelease(lastRelease);
-    await talk(
-      await start(await startBroker(engine), [
-        [before, older],
-        [thisRelease, newer],
-        [thisRelease, newer],
-      ]),
-    );
+    const { engineOf, storeOf } = await startBroker(engine);
+    const nodes = [
+      [before, older],
+      [thisRelease, newer],
+      [thisRelease, newer],
+    ] as const;
+    await talk(await start(engineOf, nodes, storeOf));
   });
 });
 
@@ -102,13 +108,8 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)(
 
       const before = await loadRelease(lastRelease);
       const engineOf = (release: Release) => release.postgresEngine({ url });
-      await talk(
-        await start(engineOf, [
-          [before, true],
-          [thisRelease, true],
-          [thisRelease, true],
-        ]),
-      );
+      const nodes = [before, thisRelease, thisRelease].map((release) => [release, true] as const);
+      await talk(await start(engineOf, nodes, (release) => release.postgresStore({ url })));
     });
   },
 );

@@ -65,6 +65,18 @@ async function startOlder({ name, start, open }: LastingStore, engine: Engine) {
   return { server, older, startNewer };
 }
 
+/** The file store of the last release has no history, so it gets that of this one, as a custom store. */
+function withHistory(lasting: LastingStore): LastingStore {
+  if (lasting.name !== "files") return lasting;
+
+  const open: LastingStore["open"] = (release, address) => ({
+    ...lasting.open(thisRelease, address),
+    ...lasting.open(release, address),
+    name: "custom",
+  });
+  return { ...lasting, open };
+}
+
 async function enter({ connect }: typeof thisClient, port: number) {
   const client = connect(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
   onTestFinished(() => client.disconnect());
@@ -122,7 +134,7 @@ describe("nodes of the last release and this one", () => {
     });
 
     it.skipIf(isMissing)(`share rooms and history in ${setup}`, async () => {
-      const { older, startNewer } = await startOlder(lasting, engine);
+      const { older, startNewer } = await startOlder(withHistory(lasting), engine);
       const newer = await startNewer();
       const olderClient = await import(pathToFileURL(fixture(`release-clients/${lastRelease}.mjs`)).href);
       const pages = [await enter(thisClient, older.port), await enter(olderClient, newer.port)];

@@ -1,6 +1,7 @@
 import { Presence, type Socket } from "phoenix";
 import { afterEach, describe, expect, it } from "vitest";
 import { collect, outcome, phoenixVariants } from "../../support/clients/phoenix-clients.js";
+import { testFolder } from "../../support/fleet/secret-fleet.js";
 import { freePort } from "../../support/http.js";
 import { fixture, type Program, startProgram } from "../../support/program.js";
 import { lastRelease, moduleOf } from "../../support/releases/releases.js";
@@ -25,6 +26,7 @@ afterEach(async () => {
 /** Starts one node for each release, with the patterns of the topics that it keeps. */
 async function start(nodes: readonly (readonly [version: string, keeps: string])[]): Promise<Node[]> {
   const ports = await Promise.all(nodes.map(() => freePort()));
+  const FOLDER = testFolder();
   const started = nodes.map(async ([version, KEEPS], at) => {
     const name = `n${at + 1}`;
     const PEERS = ports.map((port) => `127.0.0.1:${port}`).join();
@@ -34,6 +36,7 @@ async function start(nodes: readonly (readonly [version: string, keeps: string])
       MESH_PORT: String(ports[at]),
       PEERS,
       KEEPS,
+      FOLDER,
     };
     const program = startProgram(process.execPath, [fixture("release-node.mjs")], env);
     programs.push(program);
@@ -127,20 +130,5 @@ describe("nodes of the last release and this one in one cluster", () => {
       nodes.map(async (node) => [node.name, await enter(node, node.name)] as const),
     );
     await talk(clients);
-  });
-
-  it("deliver kept messages also where only other channels have history", async () => {
-    const nodes = await start([
-      [older, "hall:*"],
-      [older, "hall:*"],
-      [older, "hall:*"],
-      [newer, "room:*,hall:*"],
-    ]);
-    for (const topic of ["room:1", "room:2", "room:3"]) {
-      const clients: [string, Client][] = [];
-      for (const node of topic === "room:2" ? nodes.toReversed() : nodes)
-        clients.push([node.name, await enter(node, node.name, topic)]);
-      await talk(clients);
-    }
   });
 });

@@ -20,8 +20,6 @@ import { until } from "../../support/wait.js";
 const loopback = { host: "127.0.0.1", port: 0 };
 
 for (const { name, program, start } of faultyStores) {
-  const keepsHistory = name !== "files";
-
   describe.skipIf(requireServer(program).missing)(`the store ${name}`, () => {
     async function setUp(timeoutMs = 8_000) {
       const server = await start();
@@ -37,7 +35,7 @@ for (const { name, program, start } of faultyStores) {
       const heal = await server.refuseWrites();
       // A client would repeat the action for a minute.
       const expectRefusals = async () => {
-        if (keepsHistory) await expect(user.say("refused")).rejects.toThrow("broadcast not kept");
+        await expect(user.say("refused")).rejects.toThrow("broadcast not kept");
         const called = node.endpoint.room("board:1").call("write", { text: "refused" });
         await expect(called).rejects.toThrow("store unavailable");
       };
@@ -103,7 +101,7 @@ for (const { name, program, start } of faultyStores) {
       expect(user.heard.filter((text) => text !== "told")).toEqual(["before", "away"]);
     });
 
-    if (keepsHistory && (isThorough || name === "postgres")) {
+    if (isThorough || name === "postgres") {
       it("has chat messages retried in order through an outage that is longer than a node waits", async () => {
         const { server, node, user } = await setUp();
 
@@ -137,8 +135,7 @@ for (const { name, program, start } of faultyStores) {
       await pushBoth(user, "after", "later");
 
       expect([user.texts(), user.roomGaps]).toEqual([["before", "new 1", "new 2", "after", "later"], 1]);
-      const kept = keepsHistory ? ["new 1", "new 2"] : [];
-      expect(user.heard).toEqual(["before", "lost", "told", ...kept, "after", "later"]);
+      expect(user.heard).toEqual(["before", "lost", "told", "new 1", "new 2", "after", "later"]);
     }
 
     it("tells clients once of a restore, after simurgh restored", () =>

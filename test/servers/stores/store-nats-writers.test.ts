@@ -166,7 +166,7 @@ describe.skipIf(natsServer.missing)("nodes that write one topic in JetStream", (
 
     await appendWithoutReply("b", "m2", "b");
     await nodes.a.stop();
-    await expect(nodes.b.append("room:2", { id: "m2", data: Buffer.alloc(1) })).resolves.toBeUndefined();
+    await expect(nodes.b.append("room:2", { id: "m2", data: Buffer.alloc(1) })).resolves.toBe(true);
   });
 
   it("does not write a request that arrives after its id was forgotten", async () => {

@@ -1,6 +1,7 @@
 /** Two nodes of `deploy-app.mjs` behind each kind of load balancer, with the default notice of a drain. */
 import { expect, onTestFinished } from "vitest";
 import { startFleet } from "../fleet/fleet.js";
+import { testFolder } from "../fleet/secret-fleet.js";
 import { runSimurgh } from "../program.js";
 import { startLoad } from "./deploy-load.js";
 import { type ProxyName, proxies } from "./proxies.js";
@@ -35,7 +36,8 @@ export async function behindProxy(name: ProxyName, config = proxies[name].config
 
 /** A fleet of `simurgh up`. */
 export async function inFleet(balancer: "haproxy" | "embedded"): Promise<Deployment> {
-  const fleet = await startFleet(["--nodes", "2", "--balancer", balancer], app);
+  const env = { SIMURGH_STORE_FOLDER: testFolder() };
+  const fleet = await startFleet(["--nodes", "2", "--balancer", balancer], app, undefined, env);
   onTestFinished(fleet.end);
   await fleet.up.line("ready ");
 

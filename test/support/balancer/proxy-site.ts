@@ -2,6 +2,7 @@
 import { expect, onTestFinished } from "vitest";
 import { nextJson, openWire, sendJson } from "../clients/wire-client.js";
 import { connectClients, type Member } from "../fleet/fleet-clients.js";
+import { testFolder } from "../fleet/secret-fleet.js";
 import { ask, freePort } from "../http.js";
 import { fixture, type Program, simurgh } from "../program.js";
 import { until } from "../wait.js";
@@ -54,6 +55,7 @@ export async function startSite(
   const [port, healthPort, meshPort] = [await freePort(), await freePort(), await freePort()];
   const running = new Map<NodeName, Program>();
   const clients: Member[] = [];
+  const storeFolder = testFolder();
 
   const localize = (text: string) =>
     text
@@ -65,11 +67,12 @@ export async function startSite(
     const peers = [...running.keys()].map((peer) => `${fullName(peer)}:${meshPort}`);
     const args = [
       ...["--name", fullName(node), "--host", hostOf(node), "--port", `${port}`],
-      ...["--health-port", `${healthPort}`, "--mesh-port", `${meshPort}`],
+      ...["--health-port", `${healthPort}`, "--mesh-port", `${meshPort}`, "--store", "files"],
       ...(peers.length > 0 ? ["--peers", peers.join()] : []),
     ];
     const program = simurgh(["node", fixture(app), ...args], {
       SIMURGH_SECRET: "a secret of enough bytes for tests",
+      SIMURGH_STORE_FOLDER: storeFolder,
     });
     running.set(node, program);
     onTestFinished(() => void program.child.kill("SIGKILL"));

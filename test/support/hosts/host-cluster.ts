@@ -1,4 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { until } from "../wait.js";
 import { Chronicle } from "./chronicle.js";
 import type { Host, HostNetwork } from "./host-network.js";
@@ -13,6 +16,8 @@ export class HostCluster {
   readonly secret = randomBytes(32).toString("base64");
   /** All nodes that were started, in order. */
   readonly all: HostNode[] = [];
+  /** Stands for a database that all hosts reach. It has a store for each secret. */
+  readonly #stores = mkdtempSync(join(tmpdir(), "simurgh-stores-"));
 
   constructor(network: HostNetwork, title: string) {
     this.network = network;
@@ -21,7 +26,8 @@ export class HostCluster {
 
   /** Starts a node. Does not wait until it is ready. */
   start(host: Host, args: readonly string[], secret = this.secret, label?: string): HostNode {
-    const node = new HostNode(host, args, secret, label);
+    const storeFolder = join(this.#stores, Buffer.from(secret).toString("hex"));
+    const node = new HostNode(host, args, secret, storeFolder, label);
     this.all.push(node);
     return node;
   }
@@ -31,6 +37,7 @@ export class HostCluster {
     this.chronicle.end();
     await Promise.all(this.all.map((node) => node.kill()));
     this.chronicle.publish();
+    rmSync(this.#stores, { recursive: true });
     await this.network.close();
   }
 

@@ -37,7 +37,7 @@ export class HostNode {
   readonly #folder: string;
 
   /** Starts the node. Does not wait until it is ready. `args` are added to `simurgh node APP --host ADDRESS`. */
-  constructor(host: Host, args: readonly string[], secret: string, label = host.label) {
+  constructor(host: Host, args: readonly string[], secret: string, storeFolder: string, label = host.label) {
     this.host = host;
     this.label = label;
     this.#folder = mkdtempSync(join(tmpdir(), "simurgh-host-"));
@@ -45,6 +45,8 @@ export class HostNode {
     const command = [main, "node", fixture("hosts-app.mjs"), "--host", host.address, ...args];
     this.program = startProgram(...HostNetwork.within(host, process.execPath, command), {
       SIMURGH_SECRET: secret,
+      SIMURGH_STORE: "files",
+      SIMURGH_STORE_FOLDER: storeFolder,
       TEST_SOCKET: this.socketPath,
     });
     let rest = "";

@@ -13,6 +13,9 @@ import { type FileName, TopicFolder } from "./topic-folder.js";
 /** An attempt fails only if another process has succeeded. */
 const ATTEMPTS_MAX = 100;
 
+/** Without `O_NONBLOCK`, a lease that a file server holds on the file would stop the whole process. With it, the request is repeated. */
+const OPEN_FLAGS = constants.O_RDWR | constants.O_APPEND | constants.O_NONBLOCK;
+
 /** The part of `nodeBytes` for the indexes of files. */
 const INDEX_SHARE = 0.25;
 
@@ -114,7 +117,7 @@ export class TopicFiles {
 
   #withFile<Result>(folder: TopicFolder, file: TopicFile, work: (open: OpenFile) => Result): Result | "gone" {
     const path = folder.pathOf(file.name);
-    const descriptor = unlessSync(["ENOENT"], () => openSync(path, constants.O_RDWR | constants.O_APPEND));
+    const descriptor = unlessSync(["ENOENT"], () => openSync(path, OPEN_FLAGS));
     if (descriptor === undefined) return "gone";
 
     try {
