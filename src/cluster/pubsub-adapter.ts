@@ -14,8 +14,8 @@ export interface PubSubHost {
   readonly logger: Logger;
   /** Distinguishes a busy node from a crashed one. Undefined: this node has no health port. */
   readonly health?: HealthPort | undefined;
-  /** @internal Whether a channel of this node keeps events. See `forLastRelease.historyFrame`. */
-  readonly hasHistory?: boolean;
+  /** @internal Undefined unless a channel of this node keeps events. See `historyFrame` and `keeperSuffix` of `forLastRelease`. */
+  readonly history?: { has(topic: string): boolean } | undefined;
   /**
    * Delivers a message from another node. MUST be called for subscribed topics only, but a message in transit
    * during `unsubscribe` MAY still be delivered. MUST NOT be called for messages that this node published. The

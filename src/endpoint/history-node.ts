@@ -13,7 +13,9 @@ import { identifyStore, type StoreUser } from "./open-stores.js";
 import type { NodeOutbox } from "./outbox-node.js";
 
 /** These stores reach no further than one machine, so a server that can keep the history wins over them. */
-const LOCAL_STORES = ["files", "memory"];
+function isLocal(store: Store | undefined): boolean {
+  return store?.name === "files" || store?.name === "memory";
+}
 
 interface Context extends Omit<HistoryContext, "eventsOf" | "missed"> {
   readonly adapter: PubSubAdapter;
@@ -47,7 +49,7 @@ export class HistoryNode implements StoreUser {
   /** Whether `openStore` opens the endpoint's store, and so checks its claim. */
   get opensEarly(): boolean {
     const { store } = this.#context;
-    return store?.history !== undefined && !LOCAL_STORES.includes(store.name);
+    return store?.history !== undefined && !isLocal(store);
   }
 
   /** Undefined until the history has started, and on a single node. */
@@ -99,7 +101,7 @@ export class HistoryNode implements StoreUser {
   async #openLate(): Promise<Opened | undefined> {
     const { adapter, store, limits } = this.#context;
     const ofEngine = await adapter.history?.(this.#history.listener, limits);
-    if (ofEngine !== undefined) return { store: ofEngine, name: `engine: ${adapter.engine}`, isEngine: true };
+    if (ofEngine !== undefined) return { store: ofEngine, name: `engine: ${adapter.engine}`, kind: "engine" };
 
     const local = this.opensEarly ? undefined : await this.#openOwn(store);
     return local ?? this.#openOwn(memoryStore());
@@ -120,6 +122,6 @@ export class HistoryNode implements StoreUser {
     const { listener } = this.#history;
 
     const opened = await store?.history?.({ clock, random, logger, limits, listener, publish, subscribe });
-    return opened && { store: opened, name, isEngine: false };
+    return opened && { store: opened, name, kind: isLocal(store) ? "local" : "database" };
   }
 }

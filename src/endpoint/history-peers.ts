@@ -15,8 +15,9 @@ const ANSWER_MS = 250;
 /** How often a node looks for nodes that have vanished. */
 const CHECK_MS = 5_000;
 
-/** Stands for the store of nodes that replicate the history among themselves. They can't be fenced, so they always count as older. */
+/** Stand for the places of the previous release, whose nodes don't name them. They can't be fenced, so they always count as older. */
 const OWN_REPLICATION = "the nodes of the previous release";
+const UNNAMED_DATABASE = "the database of the previous release";
 
 const FIXES = {
   store:
@@ -28,7 +29,7 @@ const FIXES = {
 export interface HistoryPlace {
   /** Equal on nodes that share it. */
   readonly name: string;
-  readonly isEngine: boolean;
+  readonly kind: "database" | "engine" | "local";
 }
 
 interface Context {
@@ -89,14 +90,15 @@ export class HistoryPeers implements HistoryCluster {
 
   get readsTopicsOfPositions(): boolean {
     return [...this.#heard.values()].every(
-      ({ release = 0, storesHistory }) => release >= RELEASE || (!storesHistory && !this.#place.isEngine),
+      ({ release = 0, storesHistory }) =>
+        release >= RELEASE || (!storesHistory && this.#place.kind !== "engine"),
     );
   }
 
   needsCopies(node = ""): boolean {
     const status = this.#heard.get(node);
     if (status?.history?.keeps === this.#context.keeps) return false;
-    if (this.#context.adapter.engine !== "redis" || this.#place.isEngine) return true;
+    if (this.#context.adapter.engine !== "redis" || this.#place.kind === "engine") return true;
 
     // Redis gives a copy to every node, and one of the previous release would deliver it beside the original from its store.
     return status !== undefined && ![...this.#heard.values()].some(isEarlierInStore);
@@ -116,6 +118,7 @@ export class HistoryPeers implements HistoryCluster {
 
     this.#statuses.publish();
     await pauseWhile(clock, this.#statuses.heardWithinMs, () => isStarting() && isWaiting());
+    this.#isInStore ||= !this.isFenced;
   }
 
   stop(): void {
@@ -129,9 +132,10 @@ export class HistoryPeers implements HistoryCluster {
     this.#heard.set(node, status);
     this.#isInStore ||= status.storesHistory && status.stage === "ready";
 
+    const earlierPlace = this.#otherPlaceOf(status);
     if (history !== undefined) this.#conflict.hear({ node, ...history });
-    else if (!this.#keepsHistoryApart(status)) this.#conflict.forget(node);
-    else this.#conflict.hear({ node, store: OWN_REPLICATION, storeAges: { [OWN_REPLICATION]: Infinity } });
+    else if (earlierPlace === undefined) this.#conflict.forget(node);
+    else this.#conflict.hear({ node, store: earlierPlace, storeAges: { [earlierPlace]: Infinity } });
 
     if (!this.isFenced || this.#wasFenced) return;
     this.#wasFenced = true;
@@ -142,12 +146,14 @@ export class HistoryPeers implements HistoryCluster {
    * For a node of the previous release. With Redis as the engine, it doesn't say whether it has history at all, so it counts unless a ready
    * node has shown that the history is in a store.
    */
-  #keepsHistoryApart(status: Status): boolean {
+  #otherPlaceOf(status: Status): string | undefined {
     const { adapter } = this.#context;
-    if (!mayReplicate(status)) return false;
-    if (adapter.replicates?.(status.name)) return true;
+    const { kind } = this.#place;
+    if (isEarlierInStore(status)) return kind === "database" ? undefined : UNNAMED_DATABASE;
+    if (!mayReplicate(status)) return undefined;
 
-    return adapter.engine === "redis" && !this.#place.isEngine && !this.#isInStore;
+    const mayUseRedis = adapter.engine === "redis" && kind !== "engine" && !this.#isInStore;
+    return mayUseRedis || adapter.replicates?.(status.name) ? OWN_REPLICATION : undefined;
   }
 
   #onDown(node: string, reason: string): void {

@@ -5,6 +5,9 @@ import type { Resumed } from "./log/replay.js";
 /** A boundary is never replayed, like all messages whose id ends with `!live`. */
 const SUFFIX = "!boundary!live";
 
+/** Ends the id of a message that a channel has broadcast after its room ended. It may follow both boundaries, so it is hidden by itself. */
+export const AFTER_END = "!ended";
+
 export const BOUNDARY_EVENT = "phx_boundary";
 
 export function boundaryId(name: string): string {

@@ -13,6 +13,8 @@ export const forLastRelease = {
   presenceChanges: { readsMoves: true },
   /** On a mesh link, from a node with history. 0.7 ignores it, but without it may send that node a second copy of each stored message. */
   historyFrame: '\0\0\0\x24{"topic":"","frame":{"kind":"keep"}}',
+  /** After a topic's name on Redis, subscribed by a node with history. Without it, 0.7 publishes a copy that its own nodes deliver too. */
+  keeperSuffix: ".keeper",
   /** In the reply to the first heartbeat. Without it, the client of 0.7 turns off rooms and cursors. */
   hello: { revision: 4 },
   /** In the request of `simurgh deploy`. Without it, `simurgh up` of 0.7 refuses a change of the secret. */

@@ -1,12 +1,20 @@
 /** Who reads the messages of a room that has ended. */
 
 import { channel, type EndpointOptions } from "simurgh";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { z } from "zod";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 const text = z.object({ text: z.string() });
+
+let thought = { promise: Promise.resolve(), resolve() {} };
+beforeEach(() => {
+  const promise = new Promise<void>((resolve) => {
+    thought = { ...thought, resolve };
+  });
+  thought.promise = promise;
+});
 
 const visit = channel<{ said: { text: string } }>()
   .history("said")
@@ -19,7 +27,16 @@ const visit = channel<{ said: { text: string } }>()
   })
   .action("end soon", (room) => room.after(100, "end"))
   .timer("end", (room) => room.end())
-  .on("chat", text, (ch, said) => ch.broadcast("said", said));
+  .on("chat", text, (ch, said) => ch.broadcast("said", said))
+  .on("think", (ch) => {
+    void thought.promise.then(() => {
+      for (const text of ["old: late 1", "old: late 2"]) ch.broadcast("said", { text });
+    });
+  })
+  .on("think and wait", async (ch) => {
+    await thought.promise;
+    for (const text of ["old: late 1", "old: late 2"]) ch.broadcast("said", { text });
+  });
 
 const options: Partial<EndpointOptions> = { history: { ttlMs: 3_600_000 } };
 const call = (node: RoomNode, name: string, said?: string) =>
@@ -85,6 +102,48 @@ describe.each(Object.entries(endings))("after a room was ended by %s", (_name, e
       expect(notice).toEqual({ recovered: how === "the latest", count: 0 });
     },
   );
+});
+
+describe.each([
+  ["a handler that still runs", "think and wait", false],
+  ["a handler whose client has left", "think and wait", true],
+  ["a promise that outlives its handler", "think", false],
+  ["a promise whose client has left", "think", true],
+])("a late broadcast of %s", (_name, event, leaves) => {
+  const late = ["old: late 1", "old: late 2"];
+
+  async function think() {
+    const { nodes, client } = await startVisit();
+    client.push(event, {});
+    await pass(50);
+    if (leaves) client.session.onClose();
+    await pass(50);
+    return nodes;
+  }
+
+  it("is stored, but never reaches the next room's clients", async () => {
+    const nodes = await think();
+    await call(nodes[1], "end");
+    const next = await Promise.all(nodes.map((node) => node.join("room:1", "Next", { since: "-50" })));
+    await call(nodes[1], "say", "new");
+
+    thought.resolve();
+    await pass(1_500);
+
+    for (const client of next) expect(client.payloads("said")).toEqual([{ text: "new" }]);
+    for (const since of ["-50", "-1"]) expect((await read(nodes[2], since)).texts).toEqual(["new"]);
+    const { messages } = await settled(nodes[1].endpoint.history("room:1", "-2"));
+    expect(messages.map(({ payload }) => Object(payload).text)).toEqual(late);
+  });
+
+  it.each([0, 20_000])("arrives after %i ms if the room hasn't ended", async (ms) => {
+    const nodes = await think();
+    await pass(ms);
+
+    thought.resolve();
+    await pass(1_500);
+    expect((await read(nodes[2], "-2")).texts).toEqual(late);
+  });
 });
 
 describe("the next room", () => {

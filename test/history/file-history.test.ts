@@ -1,7 +1,8 @@
 /** What is particular to the history in files. `contracts/history.test.ts` has what all histories do. */
 
-import { readFileSync, renameSync, statSync, truncateSync, utimesSync, writeFileSync } from "node:fs";
-import { describe, expect, it, onTestFinished } from "vitest";
+import fs, { readFileSync, renameSync, statSync, truncateSync, utimesSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { FileLog } from "../../src/adapters/files/history/file-log.js";
 import { createTombstone } from "../../src/history/log/gaps.js";
 import { defaultLimits, type HistoryLimits } from "../../src/options/history-limits.js";
@@ -169,6 +170,31 @@ describe("the history in files", () => {
 
     await pass(DAY_MS, () => historyFiles(folder).length === 0);
     expect((await log.read(KEY)).last.epoch).not.toBe(position.epoch);
+  });
+
+  it("is read on a full disk, and makes room by removing the topics whose messages have expired", async () => {
+    const { clock, folder, open } = setUp({ ttlMs: 10_000 });
+    const { log, add, ids } = await open();
+    await add("expires", "x".repeat(1_000), keyOf(1));
+    await add("expires", "x".repeat(1_000));
+    await clock.advance(4_000);
+    await add("stays");
+
+    for (const name of ["writeFileSync", "writeSync"] as const) {
+      const spy = vi.spyOn(fs, name).mockImplementation(() => {
+        throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+      });
+      onTestFinished(() => {
+        spy.mockRestore();
+        syncBuiltinESMExports();
+      });
+    }
+    syncBuiltinESMExports();
+    await clock.advance(7_000);
+
+    expect(await ids()).toEqual(["stays"]);
+    await expect(log.read(keyOf(1))).rejects.toMatchObject({ code: "store_refused" });
+    expect(historyFiles(folder)).toHaveLength(1);
   });
 
   it("keeps the position of a quiet topic for as long as it's read", async () => {

@@ -1,5 +1,6 @@
 /** Linked nodes serve the history only from a place that they share. */
 
+import { cpSync } from "node:fs";
 import * as current from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { MemoryLogger } from "../support/channels/node.js";
@@ -16,14 +17,18 @@ interface Options {
   readonly store?: Store;
   readonly isOld?: boolean;
   readonly hasHistory?: boolean;
+  readonly limit?: string;
 }
 
 async function start(name: string, options: Options, peers: readonly { address: string }[] = []) {
-  const { store, isOld = false, hasHistory = true } = options;
+  const { store, isOld = false, hasHistory = true, limit } = options;
   const code = isOld ? await loadRelease(lastRelease) : current;
   const plain = code.channel<{ new_msg: object }>();
   const room = (hasHistory ? (plain.history("new_msg") as unknown as typeof plain) : plain)
-    .join(() => ({ node: name }))
+    .join((ch) => {
+      if (limit !== undefined) ch.limitHistory(limit);
+      return { node: name };
+    })
     .on("new_msg", (ch, payload) => ch.broadcast("new_msg", Object(payload)));
 
   const logger = new MemoryLogger();
@@ -112,6 +117,35 @@ describe("two linked nodes with history", () => {
   });
 });
 
+it.each([
+  ["memory", () => memoryStore()],
+  ["files", () => files()],
+])("a position in %s isn't valid in another topic", async (_name, store) => {
+  const { endpoint } = await start("only", { store: store() });
+  for (const topic of ["room:1", "room:2", "room:2"]) await endpoint.broadcast(topic, "new_msg", {});
+
+  const { position } = await endpoint.history("room:1");
+  const { recovered, messages } = await endpoint.history("room:2", position);
+  expect([recovered, messages.length]).toEqual([false, 2]);
+});
+
+it("a limit hides what came before it, also after a restore that nobody has announced", async () => {
+  const [folder, backup] = [newFolder(), newFolder()];
+  const first = await start("first", { store: files(folder) });
+  await first.endpoint.broadcast("room:1", "new_msg", { n: 1 });
+  cpSync(folder, backup, { recursive: true });
+  await first.endpoint.broadcast("room:1", "new_msg", { n: 2 });
+  const { position: limit } = await first.endpoint.history("room:1");
+
+  const { endpoint, port } = await start("second", { store: files(backup), limit });
+  for (const n of [3, 4]) await endpoint.broadcast("room:1", "new_msg", { from: "server", n });
+  const client = new ResumingClient("newcomer", port, "websocket", "-50");
+  onTestFinished(() => client.end());
+
+  await until(() => client.numbersOf("server").includes(4), "the replay");
+  expect(client.received).toEqual([3, 4].map((n) => ({ from: "server", n })));
+});
+
 describe("a deploy from the last release", () => {
   it.each([
     ["no store", () => undefined],
@@ -122,6 +156,18 @@ describe("a deploy from the last release", () => {
 
     expect(fresh.endpoint.ready).toBe(false);
     expect(JSON.stringify(fresh.logger.lines)).toContain("stop all nodes once");
+    await expectExchange(old.port);
+  });
+
+  it.each([
+    ["no store", () => undefined],
+    ["files", () => files()],
+  ])("is refused if its history is in a database, and the new node has %s", async (_name, store) => {
+    const old = await start("old", { isOld: true, store: { ...files(), name: "custom" } });
+    const fresh = await start("new", { store: store() }, [old]);
+
+    expect(fresh.endpoint.ready).toBe(false);
+    expect(JSON.stringify(fresh.logger.lines)).toContain("give all nodes the same store");
     await expectExchange(old.port);
   });
 

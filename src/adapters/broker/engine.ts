@@ -5,6 +5,7 @@ import type { HistoryListener, HistoryStore } from "../../history/store.js";
 import type { HistoryLimits } from "../../options/history-limits.js";
 import type { Cancel } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
+import { forLastRelease } from "../../shared/for-last-release.js";
 import { ThrottledLogger } from "../../shared/throttled-logger.js";
 import type { BrokerSettings } from "../shared/broker-options.js";
 import type { BrokerDriver, BrokerLink, BrokerMessage } from "../shared/driver.js";
@@ -93,11 +94,22 @@ export class BrokerEngine implements PubSubAdapter {
   }
 
   subscribe(topic: string): Promise<void> | undefined {
-    return this.#interest.add(topic, this.#nameOf(topic));
+    const name = this.#nameOf(topic);
+    const confirmed = this.#interest.add(topic, name);
+
+    if (this.#keeps(topic)) void this.#interest.add(topic, name + forLastRelease.keeperSuffix);
+    return confirmed;
   }
 
   unsubscribe(topic: string): void {
-    this.#interest.remove(this.#nameOf(topic));
+    const name = this.#nameOf(topic);
+
+    this.#interest.remove(name);
+    if (this.#keeps(topic)) this.#interest.remove(name + forLastRelease.keeperSuffix);
+  }
+
+  #keeps(topic: string): boolean {
+    return this.engine === "redis" && this.#run?.host.history?.has(topic) === true;
   }
 
   publish(topic: string, data: Uint8Array): void {

@@ -408,7 +408,8 @@ export class PeerLink implements LinkHandler, InterestedPeer {
 
     this.replicates = true;
     this.sendFrame(encodeFrame(kinds.history));
-    if (this.#context.hasHistory) this.sendFrame(encodeFrame(kinds.history, forLastRelease.historyFrame));
+    if (this.#context.history !== undefined)
+      this.sendFrame(encodeFrame(kinds.history, forLastRelease.historyFrame));
   }
 
   #onHandshake(kind: number, body: Buffer): void {

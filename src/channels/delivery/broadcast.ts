@@ -33,6 +33,8 @@ export class Broadcast {
   readonly frames: (readonly Frame[])[] = [];
   /** In topics with history: the position that a client has after this message. */
   position: string | undefined = undefined;
+  /** In topics with history: whether it comes from a channel whose room has ended. The next room's clients don't get it. */
+  isAfterEnd = false;
   /** Increases with each broadcast that this node dispatches. */
   order = 0;
   /** The payload as JSON text, or as bytes. */

@@ -91,7 +91,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     return this.#adapter.start({
       ...this.#context,
       health,
-      hasHistory: this.history !== undefined,
+      history: this.history,
       deliver: (topic, data, isCopy) => this.#deliver(topic, data, isCopy),
       changed: (event) => this.#changed(event),
     });

@@ -29,7 +29,10 @@ export function createTombstone(random: { bytes(count: number): Uint8Array }): K
  */
 function branchPoint(log: MessageLog, lost: Position, isLimit: boolean): Position | undefined {
   const candidates = log.after(log.base.offset).slice(0, Math.max(0, lost.offset - log.base.offset));
-  const index = isLimit ? candidates.findLastIndex(isGap) : candidates.findIndex(isGap);
+  const gap = isLimit ? candidates.findLastIndex(isGap) : candidates.findIndex(isGap);
+  // After a restore that nobody has announced, there is no gap. What has the limit's epoch still came before it.
+  const lastOfEpoch = isLimit && gap < 0 ? candidates.findLastIndex(({ epoch }) => epoch === lost.epoch) : -1;
+  const index = lastOfEpoch < 0 ? gap : lastOfEpoch + 1;
   if (index < 0) return undefined;
 
   return log.before(log.last.offset - log.base.offset - index);

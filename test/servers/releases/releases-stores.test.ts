@@ -186,7 +186,10 @@ describe("nodes of the last release and this one", () => {
       });
       expect(await newer.endpoint.history(topic, kept.messages[0]?.position)).toMatchObject({
         recovered: true,
-        messages: kept.messages.slice(1),
+        messages: kept.messages.slice(1).map(({ position, ...message }) => ({
+          ...message,
+          position: expect.stringContaining(position),
+        })),
       });
     });
   }

@@ -7,6 +7,7 @@ import type { Appended, HistoryDatabase } from "../../../history/stored/history-
 import type { StreamPage } from "../../../history/stored/stream-link.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
 import { isStoreRefusal, SimurghError } from "../../../shared/errors.js";
+import { pause } from "../../../shared/pause.js";
 import { isWindows } from "../../../system/windows.js";
 import { BatchersByKey } from "../../shared/batcher.js";
 import { syncFolder, unlessMissing } from "../disk.js";
@@ -18,6 +19,11 @@ import { TopicFolder } from "./topic-folder.js";
 
 /** After these errors, the folder is still reachable. On Windows, `EPERM` can mean that a virus scanner has the file open. */
 const REFUSALS = ["ENOSPC", "EDQUOT", "EROFS", "EFBIG", "EACCES", ...(isWindows ? [] : ["EPERM"])];
+
+const LEASE_RETRY_MS = 20;
+
+/** The system ends a lease by force after a while: 45 s on Linux. */
+const isLeased = (cause: unknown): boolean => Object(cause).code === "EAGAIN";
 
 interface NewMessage {
   readonly id: string;
@@ -39,6 +45,7 @@ export class FileLog implements HistoryDatabase {
   readonly #appends = new BatchersByKey((key, messages: readonly NewMessage[]) =>
     this.#appendAll(key, messages),
   );
+  #isClosed = false;
 
   static async open(storeFolder: string, host: FileLogHost): Promise<FileLog> {
     const root = join(storeFolder, "history");
@@ -72,7 +79,7 @@ export class FileLog implements HistoryDatabase {
   async read(key: string, after?: number): Promise<StreamPage> {
     const { clock, limits } = this.#host;
 
-    return this.#use(key, ({ file, descriptor, base }) => {
+    return this.#useWhenFree(key, ({ file, descriptor, base }) => {
       const { last } = file;
       const offset = after ?? last.offset - limits.messages;
       if (offset >= last.offset) return { last, entries: [] };
@@ -90,23 +97,24 @@ export class FileLog implements HistoryDatabase {
       try {
         return this.#use(key, ({ file }) => file.last);
       } catch (cause) {
-        // The read that follows reports it.
-        if (isStoreRefusal(cause)) return undefined;
+        // The read that follows reports it, or waits.
+        if (isStoreRefusal(cause) || isLeased(cause)) return undefined;
         throw cause;
       }
     });
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#tidying.close();
   }
 
   async #appendAll(key: string, messages: readonly NewMessage[]): Promise<Appended[]> {
-    const appended = this.#use(key, (open) => this.#appendNew(open, messages));
+    const appended = await this.#useWhenFree(key, (open) => this.#appendNew(open, messages));
     if (!messages.some(isTombstone)) return appended;
 
     // The next use replaces the file. A crash must not bring the old one back.
-    await syncFolder(this.#use(key, ({ folder }) => folder.path));
+    await syncFolder(await this.#useWhenFree(key, ({ folder }) => folder.path));
     return appended;
   }
 
@@ -131,6 +139,17 @@ export class FileLog implements HistoryDatabase {
       position = { epoch: file.last.epoch, offset: position.offset + 1 };
       return { position, entry: { ...message, before: epoch, at: position } };
     });
+  }
+
+  async #useWhenFree<Result>(key: string, work: (open: OpenFile) => Result | undefined): Promise<Result> {
+    for (;;) {
+      try {
+        return this.#use(key, work);
+      } catch (cause) {
+        if (!isLeased(cause) || this.#isClosed) throw cause;
+      }
+      await pause(this.#host.clock, LEASE_RETRY_MS);
+    }
   }
 
   #use<Result>(key: string, work: (open: OpenFile) => Result | undefined): Result {

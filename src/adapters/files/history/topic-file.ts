@@ -67,7 +67,9 @@ export class TopicFile {
 
     // One call, so that the appends of several processes don't mix.
     if (writeSync(descriptor, line) < line.length)
-      throw new SimurghError("store_refused", "a message was only partly written: is the disk full?");
+      throw Object.assign(new Error("a message was only partly written: is the disk full?"), {
+        code: "ENOSPC",
+      });
     if (!readBytes(descriptor, at, at + line.length).equals(line)) return false;
 
     this.#take({ at, ...content });

@@ -13,8 +13,10 @@ import { type FileName, TopicFolder } from "./topic-folder.js";
 /** An attempt fails only if another process has succeeded. */
 const ATTEMPTS_MAX = 100;
 
-/** Without `O_NONBLOCK`, a lease that a file server holds on the file would stop the whole process. With it, the request is repeated. */
+/** Without `O_NONBLOCK`, a lease that a file server holds on the file would stop the whole process. */
 const OPEN_FLAGS = constants.O_RDWR | constants.O_APPEND | constants.O_NONBLOCK;
+
+const DISK_FULL = ["ENOSPC", "EDQUOT"];
 
 /** The part of `nodeBytes` for the indexes of files. */
 const INDEX_SHARE = 0.25;
@@ -43,7 +45,7 @@ export class TopicFiles {
   readonly #host: FileHost;
   /** A file that was last written before this time may have lost its end. */
   readonly #intactSinceMs: number;
-  /** Of all messages that this process appends, so a position is never used again after its message was lost. */
+  /** Begins the epoch of all messages that this process appends, so a position is never used again after its message was lost. */
   readonly #epoch: string;
   /** By key, the one that was used longest ago first. */
   readonly #known = new Map<string, TopicFile>();
@@ -53,7 +55,7 @@ export class TopicFiles {
     this.root = root;
     this.#host = host;
     this.#intactSinceMs = intactSinceMs;
-    this.#epoch = createEpoch(host.random);
+    this.#epoch = createEpoch(host.random).slice(0, -4);
   }
 
   /** Calls `work` with the topic's current file, until it returns something else than undefined. Creates the file if there is none. */
@@ -75,8 +77,9 @@ export class TopicFiles {
   }
 
   /** Returns false if another process has written first. */
-  append({ file, descriptor }: OpenFile, messages: readonly StoredMessage[]): boolean {
-    const first = { epoch: this.#epoch, offset: file.last.offset + 1 };
+  append({ folder, file, descriptor }: OpenFile, messages: readonly StoredMessage[]): boolean {
+    // Otherwise a position of one topic would also be valid in another.
+    const first = { epoch: this.#epoch + folder.key.slice(-7), offset: file.last.offset + 1 };
     const bytesBefore = file.bytes;
     const isAppended = file.append(descriptor, { timeMs: this.#host.clock.now(), first, messages });
 
@@ -147,17 +150,31 @@ export class TopicFiles {
     const needsRenewal = this.#host.clock.now() - name.createdAtMs > this.#positionMs / 2;
     if (!hasErased && !needsRenewal && !this.isRewriteDue(name, bytes)) return true;
 
-    this.#rewrite(open);
-    return false;
+    return !this.#rewrite(open);
   }
 
-  #rewrite({ folder, file, descriptor, base }: OpenFile): void {
+  /** Returns false if the disk is full, and the file can stay as it is. */
+  #rewrite({ folder, file, descriptor, base }: OpenFile): boolean {
     const { clock, limits } = this.#host;
     const nowMs = clock.now();
     const retained = retain(base, file.batches(descriptor), limits, nowMs);
     const content = encodeFile(retained.base, retained.batches);
 
-    folder.offer(file.name, content, nowMs, (next) => file.append(descriptor, { next }));
+    const seal = (next: string | null) => file.append(descriptor, { next });
+
+    try {
+      folder.offer(file.name, content, nowMs, seal);
+    } catch (cause) {
+      if (!DISK_FULL.includes(Object(cause).code)) throw cause;
+
+      const hasExpired = retained.batches.length === 0 && file.count > 0;
+      if (!hasExpired && file.hasErased) throw cause;
+      if (!hasExpired) return false;
+
+      // This is the only way to make room. If the seal doesn't fit, neither does a message of another process.
+      if (unlessSync(DISK_FULL, () => seal(null)) !== false) folder.retire(file.name, null);
+    }
+    return true;
   }
 
   /** Undefined if it has tried to create the file. */

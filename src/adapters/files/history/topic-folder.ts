@@ -41,10 +41,12 @@ function createName(generation: number, nowMs: number, content: Buffer): string 
  * reads the seal finishes the job, so none waits for another.
  */
 export class TopicFolder {
+  readonly key: string;
   readonly path: string;
   readonly #root: string;
 
   constructor(root: string, key: string) {
+    this.key = key;
     this.path = join(root, key);
     this.#root = root;
   }
