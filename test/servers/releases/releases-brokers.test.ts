@@ -94,6 +94,24 @@ describe.skipIf(servers.nats.missing || servers.redis.missing)("nodes of two rel
   });
 });
 
+test.skipIf(servers.redis.missing)(
+  "nodes of two releases with Redis as engine and store deliver once",
+  async () => {
+    const broker = await startRedis(servers.redis);
+    onTestFinished(() => broker.end());
+    const url = `redis://127.0.0.1:${broker.port}`;
+
+    const nodes = [await loadRelease(lastRelease), thisRelease].map((release) => [release, true] as const);
+    await talk(
+      await start(
+        (release) => release.redis({ url }),
+        nodes,
+        (release) => release.redisStore({ url }),
+      ),
+    );
+  },
+);
+
 describe.skipIf(requireServer("pg_ctlcluster").missing)(
   "nodes of two releases on the engine postgres",
   () => {

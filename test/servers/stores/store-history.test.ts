@@ -124,18 +124,13 @@ describe.skipIf(redisServer.missing || natsServer.missing)(
       ["redis", "files", "deployed"],
       ["redis", "a new store", "refused"],
       ["redis", "its store", "deployed"],
-      ["redis", "its store in redis", "deployed"],
     ])("on %s, with %s, is %s", async (engine, kind, outcome) => {
       const prefix = newPrefix();
-      const others = {
-        "no store": undefined,
-        files: fileStore({ folder: newFolder() }),
-        "its store in redis": redisStore({ url, prefix }),
-      };
-      const store = kind in others ? Object(others)[kind] : natsStore({ servers, prefix });
+      const onServer = kind === "no store" ? undefined : natsStore({ servers, prefix });
+      const store = kind === "files" ? fileStore({ folder: newFolder() }) : onServer;
 
       const received = await deployFromLastRelease(store, {
-        isOldInStore: kind.startsWith("its store"),
+        isOldInStore: kind === "its store",
         createEngine: (code) =>
           engine === "nats" ? code.nats({ servers, prefix }) : code.redis({ url, prefix }),
       });
