@@ -1,0 +1,38 @@
+/** A later handle's `join()` resolves before the server has answered its request for the latest messages. */
+
+import { expect, it } from "vitest";
+import { channel, socket } from "../../src/index.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { tappedClient } from "../support/clients/tapped-client.js";
+import { until } from "../support/wait.js";
+
+const start = useEndpoints();
+const app = socket().channel("chat:*", channel<{ said: { n: number } }>().history("said").join());
+
+it.each([
+  ["-1", "late", [4], false],
+  ["-1", "lost", [4], false],
+  ["-3", "late", [2, 3, 4], true],
+  ["-3", "lost", [2, 3, 4], true],
+  ["-50", "lost", [1, 2, 3, 4], true],
+])("with %s and a %s request, it gets %j and recovered: %s", async (since, request, numbers, recovered) => {
+  const { endpoint, port } = await start({ sockets: { "/socket": app } });
+  const { client, up, down, cut } = tappedClient<typeof app>(port);
+  await endpoint.broadcast("chat:1", "said", { n: 1 });
+  await client.channel("chat:1").join({ since: "-50" });
+  await until(() => down.count("said") === 1, "the first handle has its replay");
+
+  const later = client.channel("chat:1");
+  const seen = { numbers: [] as number[], recovered: [] as boolean[] };
+  later.on("said", ({ n }) => seen.numbers.push(n));
+  later.onHistory((event) => seen.recovered.push(event.recovered));
+  up.hold("phx_history");
+  await later.join({ since });
+
+  if (request === "lost") cut();
+  for (const n of [2, 3, 4]) await endpoint.broadcast("chat:1", "said", { n });
+  up.release();
+
+  await until(() => seen.numbers.includes(4), "the last message arrives");
+  expect(seen).toEqual({ numbers, recovered: [recovered] });
+});
