@@ -118,7 +118,6 @@ export class HistoryPeers implements HistoryCluster {
 
     this.#statuses.publish();
     await pauseWhile(clock, this.#statuses.heardWithinMs, () => isStarting() && isWaiting());
-    this.#isInStore ||= !this.isFenced;
   }
 
   stop(): void {

@@ -146,6 +146,48 @@ describe.each([
   });
 });
 
+describe("a channel whose client has left an open room", () => {
+  async function leave() {
+    let left: { broadcast(event: "said", payload: object): void } | undefined;
+    const keeping = channel<{ said: object }>()
+      .history("said")
+      .state(() => ({}))
+      .join((ch) => {
+        left = ch;
+      });
+    const node = await cluster().start(keeping, options);
+
+    (await node.join("room:1")).session.onClose();
+    await pass(100);
+    const stored = async () => {
+      await pass(20_000);
+      return (await settled(node.endpoint.history("room:1"))).messages.map(({ payload }) => payload);
+    };
+    return { node, ch: left ?? expect.fail(), stored };
+  }
+
+  it("keeps its place among the node's broadcasts, and its bytes", async () => {
+    const { node, ch, stored } = await leave();
+    const bytes = new Uint8Array([1]);
+
+    ch.broadcast("said", bytes);
+    bytes[0] = 2;
+    void node.core.broadcast("room:1", "said", bytes);
+    bytes[0] = 3;
+    ch.broadcast("said", bytes);
+
+    expect((await stored()).map((payload) => Object(payload)[0])).toEqual([1, 2, 3]);
+  });
+
+  it("broadcasts while its room can't be read", async () => {
+    const { node, ch, stored } = await leave();
+    node.storeAccess = "fails";
+    ch.broadcast("said", { text: "bye" });
+
+    expect(await stored()).toEqual([{ text: "bye" }]);
+  });
+});
+
 describe("the next room", () => {
   it("has its own history, also from before its first client", async () => {
     const { nodes, client } = await startVisit();

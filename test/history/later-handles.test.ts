@@ -17,10 +17,10 @@ it.each([
   ["-50", "lost", [1, 2, 3, 4], true],
 ])("with %s and a %s request, it gets %j and recovered: %s", async (since, request, numbers, recovered) => {
   const { endpoint, port } = await start({ sockets: { "/socket": app } });
-  const { client, up, down, cut } = tappedClient<typeof app>(port);
+  const { client, up, cut } = tappedClient<typeof app>(port);
   await endpoint.broadcast("chat:1", "said", { n: 1 });
-  await client.channel("chat:1").join({ since: "-50" });
-  await until(() => down.count("said") === 1, "the first handle has its replay");
+  const first = client.channel("chat:1");
+  await Promise.all([new Promise((resolve) => first.on("said", resolve)), first.join({ since: "-50" })]);
 
   const later = client.channel("chat:1");
   const seen = { numbers: [] as number[], recovered: [] as boolean[] };

@@ -69,6 +69,12 @@ export class Broadcast {
       : new Broadcast(topic, event, user.payload, user.event);
   }
 
+  /** For a broadcast that waits: the sender may change its bytes meanwhile. */
+  withOwnContent(): Broadcast {
+    const { topic, event, content, userEvent } = this;
+    return typeof content === "string" ? this : new Broadcast(topic, event, Buffer.from(content), userEvent);
+  }
+
   get isParsed(): boolean {
     return this.#parsed !== undefined;
   }
