@@ -153,8 +153,9 @@ describe("a channel whose client has left an open room", () => {
       .history("said")
       .state(() => ({}))
       .join((ch) => {
-        left = ch;
-      });
+        left ??= ch;
+      })
+      .action("say", text, (room, said) => room.broadcast("said", said));
     const node = await cluster().start(keeping, options);
 
     (await node.join("room:1")).session.onClose();
@@ -177,6 +178,18 @@ describe("a channel whose client has left an open room", () => {
     ch.broadcast("said", bytes);
 
     expect((await stored()).map((payload) => Object(payload)[0])).toEqual([1, 2, 3]);
+  });
+
+  it.each([0, 1, 2, 5, 10, 20])("doesn't hold up an action that began %i turns earlier", async (turns) => {
+    const { node, ch } = await leave();
+    const client = await node.join("room:1", "Staying");
+
+    void node.endpoint.room("room:1").call("say", { text: "action" });
+    for (let turn = 0; turn < turns; turn++) await Promise.resolve();
+    ch.broadcast("said", { text: "bye" });
+    await pass(500);
+
+    expect(client.payloads("said")).toHaveLength(2);
   });
 
   it("broadcasts while its room can't be read", async () => {

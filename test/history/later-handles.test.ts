@@ -36,3 +36,23 @@ it.each([
   await until(() => seen.numbers.includes(4), "the last message arrives");
   expect(seen).toEqual({ numbers, recovered: [recovered] });
 });
+
+it("that joins during a reconnect has missed nothing of what came before", async () => {
+  const { endpoint, port } = await start({ sockets: { "/socket": app } });
+  const { client, up, down, cut } = tappedClient<typeof app>(port);
+  await client.channel("chat:1").join({ since: "" });
+  await until(() => down.count("phx_history") === 1, "the client has a position");
+
+  cut();
+  up.hold("phx_join");
+  await until(() => up.count("phx_join") === 2, "the client rejoins");
+  for (const n of [1, 2, 3]) await endpoint.broadcast("chat:1", "said", { n });
+
+  const later = client.channel("chat:1");
+  const event = new Promise((resolve) => later.onHistory(resolve));
+  const joined = later.join({ since: "-1" });
+  up.release();
+  await joined;
+
+  expect(await event).toEqual({ recovered: true, count: 1 });
+});
