@@ -82,7 +82,12 @@ export class Relay {
   }
 
   cut(): void {
-    for (const pair of this.#pairs) for (const socket of pair) socket.resetAndDestroy();
+    for (const [near, far] of this.#pairs) {
+      near.resetAndDestroy();
+      // A Unix socket can't be reset.
+      if (this.target.includes(":")) far.resetAndDestroy();
+      else far.destroy();
+    }
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 import { createClient } from "redis";
 import { describe, expect, test } from "vitest";
 import { redis } from "../../../src/adapters/redis/redis-engine.js";
+import { withTopic } from "../../../src/history/position.js";
 import { channel, socket } from "../../../src/index.js";
 import { silentLogger } from "../../../src/system/logger.js";
 import { type Broker, startRedis } from "../../support/brokers/brokers.js";
@@ -242,8 +243,8 @@ describe.skipIf(server.missing)("a Redis that goes back in time", () => {
     expect(await endpoint.history("room:1", stored.positions[0])).toMatchObject({
       recovered: true,
       messages: [
-        { payload: Buffer.from([0, 255, 32]), position: stored.positions[1] },
-        { payload: { n: 3, text: "😀" }, position: stored.positions[2] },
+        { payload: Buffer.from([0, 255, 32]), position: withTopic(String(stored.positions[1]), "room:1") },
+        { payload: { n: 3, text: "😀" }, position: withTopic(String(stored.positions[2]), "room:1") },
       ],
     });
 

@@ -57,19 +57,19 @@ describe.skipIf(server.missing)("a topic with history in Redis", () => {
     return { relay, endpoint };
   }
 
-  test("returns the position that the node knows during an outage, and asks Redis again afterwards", async () => {
+  test("gives no old position during an outage, and asks Redis again afterwards", async () => {
     const { relay, endpoint } = await startBehindRelay();
     const readPosition = async () => (await endpoint.history("room:outage", "")).position;
-    const answersAtOnce = () => Promise.race([readPosition().then(() => true), turn().then(() => false)]);
     const unsubscribe = endpoint.subscribe("room:outage", () => {});
     const known = await readPosition();
 
     relay.silence();
-    expect(await readPosition()).toBe(known);
-    expect(await answersAtOnce()).toBe(true);
+    await expect(readPosition()).rejects.toMatchObject({ code: "history_timeout" });
+    // The second read doesn't wait.
+    await expect(Promise.race([readPosition(), turn()])).rejects.toMatchObject({ code: "history_timeout" });
 
     relay.heal();
-    await until(async () => !(await answersAtOnce()), "a read asks Redis again");
+    expect(await until(readPosition, "a read asks Redis again")).toBe(known);
 
     const admin = await connectAdmin();
     const isFollowed = async () => String(await admin("PUBSUB CHANNELS *room:outage*")) !== "";

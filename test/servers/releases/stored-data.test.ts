@@ -1,6 +1,7 @@
 /** What a release has stored opens in every later release. `test/fixtures/releases/write-store.ts` has written the data. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { withoutTopic } from "../../../src/history/position.js";
 import { psql } from "../../support/postgres/postgres.js";
 import { readStored, releasesWithStores } from "../../support/releases/releases.js";
 import {
@@ -92,7 +93,7 @@ async function expectChat({ endpoint, port }: Node, positions: readonly string[]
   ]);
 
   const { messages } = await endpoint.history("chat:1", "-10");
-  expect(messages).toEqual([
+  expect(messages.map((message) => ({ ...message, position: withoutTopic(message.position) }))).toEqual([
     { event: "said", payload: Buffer.from([0, 255, 10]), position: positions[0] },
     { event: "said", payload: quoted, position: positions[1] },
     { event: "said", payload: told, position: positions[2] },
