@@ -77,8 +77,7 @@ async function overload(
   { clients, seconds, searchMax, multiples }: Size,
   folder: string,
 ): Promise<Series[]> {
-  // Without a shared store, the chat has no poll, whose room is no part of this measurement.
-  const args = ["--nodes", "3", "--balancer", balancer, "--store", "memory"];
+  const args = ["--nodes", "3", "--balancer", balancer];
   const fleet = await MeasuredFleet.start(args, folder, balancer, chat);
   const all: Series[] = [];
   try {

@@ -58,7 +58,8 @@ export class Fleet {
     const main = programIn(checkout);
     const options = ["up", app, "--port", "0", "--log-level", "info", ...args];
     const [program, ...rest] = pinned(core, [process.execPath, main, ...options]);
-    const child = spawn(program, rest, { stdio: ["ignore", "pipe", "pipe"] });
+    const env = { ...process.env, SIMURGH_STORE_FOLDER: join(folder, `${name}.store`) };
+    const child = spawn(program, rest, { env, stdio: ["ignore", "pipe", "pipe"] });
 
     const fleet = new Fleet(child, main);
     const logPath = join(folder, `${name}.up.log`);
