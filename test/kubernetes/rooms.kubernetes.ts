@@ -1,51 +1,19 @@
-import { randomBytes } from "node:crypto";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { type Cluster, startCluster } from "../support/kubernetes/cluster.js";
-import { until } from "../support/wait.js";
 import { joinBidders } from "./bidders.js";
-
-const base = "deploy/kubernetes/base";
-const replicas = 3;
+import { base, createSecrets, during, replicas, untilRolledOut } from "./rollouts.js";
 
 let cluster: Cluster;
 
 const kubectl = (...args: readonly string[]) => cluster.api.kubectl(...args);
 
-/** Like `openssl rand -base64 32`, and always with the characters that would break a URL. */
-const newSecret = () => `/+${randomBytes(32).toString("base64")}`;
-
-/** Waits until the Deployment has only its new pods, and the ingress knows them. */
-async function rolledOut(): Promise<void> {
-  await kubectl("rollout", "status", "deployment/chat", "--timeout=120s");
-
-  const hasSettled = async () => {
-    const pods = await cluster.api.list("/api/v1/pods?labelSelector=app.kubernetes.io/name=chat");
-    return pods.length === replicas && cluster.services.backends.length === replicas;
-  };
-  await until(hasSettled, "the old pods are gone, and the new ones get clients", 60_000);
-}
-
-/** Repeats `step` until `work` has ended, and returns the last result. */
-async function during<T>(work: Promise<unknown>, step: () => Promise<T>): Promise<T> {
-  let hasEnded = false;
-  const ending = work.finally(() => {
-    hasEnded = true;
-  });
-  const repeat = async () => {
-    while (!hasEnded) await step();
-  };
-
-  await Promise.all([ending, repeat()]);
-  return step();
-}
+const rolledOut = () => untilRolledOut(cluster);
 
 describe("the auction in the manifests for Kubernetes", () => {
   beforeAll(async () => {
     cluster = await startCluster();
 
-    await kubectl("apply", "-f", `${base}/namespace.yaml`);
-    await kubectl("create", "secret", "generic", "chat", `--from-literal=SIMURGH_SECRET=${newSecret()}`);
-    await kubectl("create", "secret", "generic", "chat-store", `--from-literal=password=${newSecret()}`);
+    await createSecrets(cluster);
     await kubectl("apply", "-k", base);
   });
 

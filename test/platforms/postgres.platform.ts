@@ -5,19 +5,27 @@ import { createProject } from "../support/package/installed-package.js";
 import { until } from "../support/wait.js";
 import { startDatabase, untilEngineIs } from "./database.js";
 import { type Instance, type OnTestFinished, startInstance, stopInstance } from "./instance.js";
-import { strictestPlatforms } from "./platforms.js";
-import { buildProject, releaseOn } from "./project.js";
+import { platforms, strictestPlatforms } from "./platforms.js";
+import { buildOldProject, buildProject, releaseOn } from "./project.js";
 import { emulatedRouter } from "./routers.js";
 import { joinChat } from "./users.js";
 
 const USERS = 12;
 
-const home = createProject();
-let folder = "";
+const homes = [createProject(), createProject()] as const;
+const folders = { this: "", "the last": "" };
 beforeAll(async () => {
-  folder = await buildProject(home);
+  folders.this = await buildProject(homes[0]);
+  folders["the last"] = await buildOldProject(homes[1]);
 });
-afterAll(() => rmSync(home, { recursive: true }));
+afterAll(() => {
+  for (const home of homes) rmSync(home, { recursive: true });
+});
+
+const deploys = [
+  ...strictestPlatforms.map((platform) => ({ platform, from: "this" as const })),
+  ...platforms.map((platform) => ({ platform, from: "the last" as const })),
+];
 
 async function joinChatAndList(port: number, name: string, onTestFinished: OnTestFinished) {
   const chat = await joinChat(port, name, onTestFinished);
@@ -61,58 +69,61 @@ async function instancesOf(users: readonly User[]): Promise<Set<number>> {
 }
 
 describe("with PostgreSQL and a secret alone, two instances share a room and a chat through a deploy and a restart of the database", () => {
-  test.for(strictestPlatforms)("on $name", async (platform, { onTestFinished }) => {
-    const database = await startDatabase(platform, onTestFinished);
-    const release = releaseOn(platform, folder, database.variables);
+  test.for(deploys)(
+    "on $platform.name, from $from release",
+    async ({ platform, from }, { onTestFinished }) => {
+      const database = await startDatabase(platform, onTestFinished);
+      const release = releaseOn(platform, folders.this, database.variables);
 
-    // Both instances find the database empty.
-    const slots = await Promise.all(
-      [1, 2].map(async () => ({
-        old: await startInstance(release, onTestFinished),
-        newPort: await freePort(),
-      })),
-    );
-    for (const { old } of slots) {
-      expect(old.program.stderr).toContain("engine=postgres store=postgres");
-      expect(old.program.stderr).not.toContain("WARN");
-    }
+      // Both instances find the database empty.
+      const slots = await Promise.all(
+        [1, 2].map(async () => ({
+          old: await startInstance({ ...release, folder: folders[from] }, onTestFinished),
+          newPort: await freePort(),
+        })),
+      );
+      for (const { old } of slots) {
+        expect(old.program.stderr).toContain("engine=postgres store=postgres");
+        expect(old.program.stderr).not.toContain("WARN");
+      }
 
-    const allPorts = slots.flatMap(({ old, newPort }) => [old.port, newPort]);
-    const router = await emulatedRouter(platform)(allPorts, onTestFinished);
-    const users = await Promise.all(
-      Array.from({ length: USERS }, (_, i) => joinChatAndList(router.port, `user${i}`, onTestFinished)),
-    );
-    expect(await instancesOf(users)).toEqual(new Set(slots.map(({ old }) => old.port)));
-    const writing = startWriting(users, onTestFinished);
+      const allPorts = slots.flatMap(({ old, newPort }) => [old.port, newPort]);
+      const router = await emulatedRouter(platform)(allPorts, onTestFinished);
+      const users = await Promise.all(
+        Array.from({ length: USERS }, (_, i) => joinChatAndList(router.port, `user${i}`, onTestFinished)),
+      );
+      expect(await instancesOf(users)).toEqual(new Set(slots.map(({ old }) => old.port)));
+      const writing = startWriting(users, onTestFinished);
 
-    const added: Instance[] = [];
-    for (const { old, newPort } of slots) {
+      const added: Instance[] = [];
+      for (const { old, newPort } of slots) {
+        await writing.oneRound();
+        added.push(await startInstance(release, onTestFinished, newPort));
+        expect(await stopInstance(old, platform)).toEqual({ code: 0, signal: null });
+      }
+      const newPorts = slots.map(({ newPort }) => newPort);
+      expect(await instancesOf(users)).toEqual(new Set(newPorts));
+
+      await database.stop("fast");
+      await untilEngineIs("lost", added);
       await writing.oneRound();
-      added.push(await startInstance(release, onTestFinished, newPort));
-      expect(await stopInstance(old, platform)).toEqual({ code: 0, signal: null });
-    }
-    const newPorts = slots.map(({ newPort }) => newPort);
-    expect(await instancesOf(users)).toEqual(new Set(newPorts));
+      await database.start();
+      await untilEngineIs("back", added);
+      await writing.oneRound();
+      writing.stop();
 
-    await database.stop("fast");
-    await untilEngineIs("lost", added);
-    await writing.oneRound();
-    await database.start();
-    await untilEngineIs("back", added);
-    await writing.oneRound();
-    writing.stop();
+      const { sent, replies } = writing;
+      expect(new Set(await Promise.all(replies))).toEqual(new Set(["ok"]));
 
-    const { sent, replies } = writing;
-    expect(new Set(await Promise.all(replies))).toEqual(new Set(["ok"]));
+      for (const { received, items, people } of users) {
+        await until(() => Math.min(received.length, items().length) >= sent.length, "the user has all texts");
+        expect(received.toSorted()).toEqual(sent.toSorted());
+        expect(items().toSorted()).toEqual(sent.toSorted());
 
-    for (const { received, items, people } of users) {
-      await until(() => Math.min(received.length, items().length) >= sent.length, "the user has all texts");
-      expect(received.toSorted()).toEqual(sent.toSorted());
-      expect(items().toSorted()).toEqual(sent.toSorted());
-
-      expect(received).toEqual(users[0]?.received);
-      expect(items()).toEqual(users[0]?.items());
-      await until(() => people.count === USERS, "the user sees all others");
-    }
-  });
+        expect(received).toEqual(users[0]?.received);
+        expect(items()).toEqual(users[0]?.items());
+        await until(() => people.count === USERS, "the user sees all others");
+      }
+    },
+  );
 });

@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { install, root, runIn } from "../support/package/installed-package.js";
+import { downgradePackage } from "../support/releases/last-package.js";
 import type { Platform } from "./platforms.js";
 
 async function run(folder: string, command: string, ...args: string[]): Promise<void> {
@@ -39,6 +40,13 @@ export async function buildProject(home: string): Promise<string> {
   writeFileSync(join(folder, "src/server.ts"), server.replaceAll("../../create-simurgh/template/src/", "./"));
 
   await run(folder, "npm", "run", "build");
+  return folder;
+}
+
+/** Builds the same project with the last release, and returns its folder. */
+export async function buildOldProject(home: string): Promise<string> {
+  const folder = await buildProject(home);
+  downgradePackage(join(folder, "node_modules/simurgh"));
   return folder;
 }
 

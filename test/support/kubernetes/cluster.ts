@@ -6,7 +6,7 @@ import { runCommand } from "../hosts/command.js";
 import { HostNetwork } from "../hosts/host-network.js";
 import { root } from "../package/installed-package.js";
 import { ControlPlane } from "./control-plane.js";
-import { auctionImage, postgresImage } from "./images.js";
+import { auctionImage, postgresImage, withLastRelease } from "./images.js";
 import { Kubelet } from "./kubelet.js";
 import { Services, serviceDomain } from "./services.js";
 
@@ -20,18 +20,22 @@ export interface Cluster {
   readonly api: ControlPlane;
   readonly kubelet: Kubelet;
   readonly services: Services;
+  /** A folder for files, which `stop` removes. */
+  readonly folder: string;
   stop(): Promise<void>;
 }
 
-/** Starts an empty cluster of one machine, on which the image `simurgh-chat` is the auction. */
+/** Starts an empty cluster of one machine. Its image `simurgh-chat` is the auction, and `simurgh-old` is that on the last release. */
 export async function startCluster(): Promise<Cluster> {
   const network = await openNetwork();
 
   // In the repository, because the image's links to packages need the same file system.
   mkdirSync(join(root, ".simurgh"), { recursive: true });
   const folder = mkdtempSync(join(root, ".simurgh/kubernetes-"));
+  const auction = await auctionImage(join(folder, "auction"));
   const images = {
-    "simurgh-chat": await auctionImage(join(folder, "auction")),
+    "simurgh-chat": auction,
+    "simurgh-old": withLastRelease(auction, join(folder, "old")),
     postgres: postgresImage(join(folder, "postgres")),
   };
 
@@ -60,7 +64,7 @@ export async function startCluster(): Promise<Cluster> {
     await network.close();
     rmSync(folder, { recursive: true, force: true });
   };
-  return { api, kubelet, services, stop };
+  return { api, kubelet, services, folder, stop };
 }
 
 /** Creates the network of the pods, and connects this process to its switch. */

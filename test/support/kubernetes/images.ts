@@ -1,7 +1,8 @@
-import { mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildImage, type Image, path } from "../deployment/image.js";
 import { binFolder } from "../postgres/postgres.js";
+import { downgradePackage } from "../releases/last-package.js";
 
 export interface PodImage extends Image {
   readonly stopSignal: NodeJS.Signals;
@@ -13,6 +14,13 @@ export interface PodImage extends Image {
 export async function auctionImage(folder: string): Promise<PodImage> {
   const image = await buildImage(folder, false, { APP: "examples/auction" });
   return { ...image, stopSignal: "SIGTERM", mounts: {} };
+}
+
+/** A copy of an image in `folder`, whose package is the last release. */
+export function withLastRelease(image: PodImage, folder: string): PodImage {
+  cpSync(image.folder, folder, { recursive: true, verbatimSymlinks: true });
+  downgradePackage(join(folder, "app"));
+  return { ...image, folder };
 }
 
 const startPostgres = `
