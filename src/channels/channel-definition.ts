@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { invalid } from "../options/option-checks.js";
+import { invalid, refuseExtra } from "../options/option-checks.js";
 import type {
   ActionCaller,
   ActionTypes,
@@ -660,26 +660,29 @@ class ChannelBuilder {
     return new ChannelBuilder({ ...this.callbacks, events });
   }
 
-  onOther(handler: NonNullable<ChannelCallbacks["otherEvents"]>): ChannelBuilder {
-    return this.#with("otherEvents", requireHandler("onOther", handler));
+  onOther(handler: NonNullable<ChannelCallbacks["otherEvents"]>, extra?: unknown): ChannelBuilder {
+    return this.#with("otherEvents", requireHandler("onOther", handler, extra));
   }
 
-  intercept(event: string, handler: AnyHandler): ChannelBuilder {
+  intercept(event: string, handler: AnyHandler, extra?: unknown): ChannelBuilder {
     const call = `intercept(${JSON.stringify(event)})`;
-    const intercepts = added(call, this.callbacks.intercepts, event, requireHandler(call, handler));
+    const intercepts = added(call, this.callbacks.intercepts, event, requireHandler(call, handler, extra));
     return new ChannelBuilder({ ...this.callbacks, intercepts });
   }
 
   history(...events: string[]): ChannelBuilder {
     if (events.length === 0) throw invalid("history needs the names of the events to keep");
+    if (events.some((event) => typeof event !== "string"))
+      throw invalid("history takes only the names of events: set its limits in createEndpoint({ history })");
 
     const conflict = events.find((event) => this.callbacks.latest.has(event));
     if (conflict !== undefined) throw latestWithHistory(conflict);
     return this.#with("history", new Set(events));
   }
 
-  latest(event: string, key: KeyFunction = () => ""): ChannelBuilder {
+  latest(event: string, key: KeyFunction = () => "", extra?: unknown): ChannelBuilder {
     const call = `latest(${JSON.stringify(event)})`;
+    refuseExtra(call, extra);
     if (typeof key !== "function")
       throw invalid(`the key of ${call} must be a function, such as (tick) => tick.id`);
     if (this.callbacks.history?.has(event) === true) throw latestWithHistory(event);
@@ -688,7 +691,8 @@ class ChannelBuilder {
     return new ChannelBuilder({ ...this.callbacks, latest });
   }
 
-  presence(schema: StandardSchemaV1, fields?: FieldsFunction): ChannelBuilder {
+  presence(schema: StandardSchemaV1, fields?: FieldsFunction, extra?: unknown): ChannelBuilder {
+    refuseExtra("presence", extra);
     if (!isSchema(schema)) throw notSchema("presence");
     if (fields !== undefined && typeof fields !== "function")
       throw invalid("the second argument of presence must be a function, such as ({ name }) => ({ name })");
@@ -696,17 +700,21 @@ class ChannelBuilder {
     return this.#with("presence", definePresence(schema, fields));
   }
 
-  info(handler: AnyHandler): ChannelBuilder {
-    return this.#with("info", requireHandler("info", handler));
+  info(handler: AnyHandler, extra?: unknown): ChannelBuilder {
+    return this.#with("info", requireHandler("info", handler, extra));
   }
 
-  terminate(handler: NonNullable<ChannelCallbacks["terminate"]>): ChannelBuilder {
-    return this.#with("terminate", requireHandler("terminate", handler));
+  terminate(handler: NonNullable<ChannelCallbacks["terminate"]>, extra?: unknown): ChannelBuilder {
+    return this.#with("terminate", requireHandler("terminate", handler, extra));
   }
 
-  state(initial: (topic: string) => unknown, options: StateOptions<unknown> = {}): ChannelBuilder {
+  state(
+    initial: (topic: string) => unknown,
+    options: StateOptions<unknown> = {},
+    extra?: unknown,
+  ): ChannelBuilder {
     if (this.callbacks.room !== undefined) throw calledTwice("state");
-    return this.#withRoom(defineRoom(requireHandler("state", initial), options));
+    return this.#withRoom(defineRoom(requireHandler("state", initial, extra), options));
   }
 
   action(name: string, ...rest: SchemaAndHandler): ChannelBuilder {
@@ -735,20 +743,20 @@ class ChannelBuilder {
     return this.#withRoom(withTask(this.#room(call), name, ...withOptions(call, rest)));
   }
 
-  givenUp(run: NonNullable<RoomDefinition["givenUp"]>): ChannelBuilder {
-    return this.#withRoomCallback("givenUp", run);
+  givenUp(run: NonNullable<RoomDefinition["givenUp"]>, extra?: unknown): ChannelBuilder {
+    return this.#withRoomCallback("givenUp", run, extra);
   }
 
-  idle(run: NonNullable<RoomDefinition["idle"]>): ChannelBuilder {
+  idle(run: NonNullable<RoomDefinition["idle"]>, extra?: unknown): ChannelBuilder {
     if (this.#room("idle").idleMs === undefined)
       throw invalid("idle would never run: pass the idleMs option to .state(…)");
-    return this.#withRoomCallback("idle", run);
+    return this.#withRoomCallback("idle", run, extra);
   }
 
-  enter(run: MemberCallback): ChannelBuilder {
+  enter(run: MemberCallback, extra?: unknown): ChannelBuilder {
     const room = this.#room("enter");
     if (room.members?.enter !== undefined) throw calledTwice("enter");
-    return this.#withRoom(withEnter(room, requireHandler("enter", run)));
+    return this.#withRoom(withEnter(room, requireHandler("enter", run, extra)));
   }
 
   leave(...rest: OptionsAnd<LeaveOptions, MemberCallback>): ChannelBuilder {
@@ -757,17 +765,18 @@ class ChannelBuilder {
     return this.#withRoom(withLeave(room, ...withOptions("leave", rest)));
   }
 
-  view(view: NonNullable<RoomDefinition["view"]>): ChannelBuilder {
-    return this.#withRoomCallback("view", view);
+  view(view: NonNullable<RoomDefinition["view"]>, extra?: unknown): ChannelBuilder {
+    return this.#withRoomCallback("view", view, extra);
   }
 
   #withRoomCallback<Name extends "view" | "idle" | "givenUp">(
     name: Name,
     callback: RoomDefinition[Name],
+    extra: unknown,
   ): ChannelBuilder {
     const room = this.#room(name);
     if (room[name] !== undefined) throw calledTwice(name);
-    return this.#withRoom({ ...room, [name]: requireHandler(name, callback) });
+    return this.#withRoom({ ...room, [name]: requireHandler(name, callback, extra) });
   }
 
   #room(call: string): RoomDefinition {
@@ -815,6 +824,8 @@ function added<Value>(
 }
 
 function withSchema(call: string, rest: SchemaAndHandler): SchemaHandler {
+  refuseExtra(call, rest.at(2));
+
   const [schema, handle] = rest.length === 2 ? rest : [undefined, rest[0]];
   if (schema !== undefined && !isSchema(schema)) throw notSchema(call);
   return { schema, handle: requireHandler(call, handle) };
@@ -824,11 +835,13 @@ function withOptions<Options, Callback>(
   call: string,
   rest: OptionsAnd<Options, Callback>,
 ): [Partial<Options>, Callback] {
+  refuseExtra(call, rest.at(2));
   return rest.length === 2 ? [rest[0], requireHandler(call, rest[1])] : [{}, requireHandler(call, rest[0])];
 }
 
 /** Schemas of some libraries are functions. */
-function requireHandler<Handler>(call: string, handler: Handler): Handler {
+function requireHandler<Handler>(call: string, handler: Handler, extra?: unknown): Handler {
+  refuseExtra(call, extra);
   if (typeof handler === "function" && !isSchema(handler)) return handler;
   throw invalid(`${call} has no handler: add a function as the last argument`);
 }

@@ -58,9 +58,7 @@ export class HistoryNode implements StoreUser {
   }
 
   async openStore(): Promise<void> {
-    const { store, outbox } = this.#context;
-
-    this.#opening = this.opensEarly ? this.#openOwn(store) : this.#open(outbox?.historyStore, "outbox");
+    this.#opening = this.#openEarly();
     await this.#opening;
   }
 
@@ -98,12 +96,27 @@ export class HistoryNode implements StoreUser {
     this.#history.stop();
   }
 
-  async #openLate(): Promise<Opened | undefined> {
-    const { adapter, store, limits } = this.#context;
-    const ofEngine = await adapter.history?.(this.#history.listener, limits);
-    if (ofEngine !== undefined) return { store: ofEngine, name: `engine: ${adapter.engine}`, kind: "engine" };
+  /** Undefined if the engine may keep the history, which it can only tell once it has started. */
+  async #openEarly(): Promise<Opened | undefined> {
+    const { adapter, store, outbox } = this.#context;
+    const opened = await (this.opensEarly
+      ? this.#openOwn(store)
+      : this.#open(outbox?.historyStore, "outbox"));
 
-    const local = this.opensEarly ? undefined : await this.#openOwn(store);
+    return opened ?? (adapter.history === undefined ? this.#openLocal() : undefined);
+  }
+
+  async #openLate(): Promise<Opened | undefined> {
+    const { adapter, limits } = this.#context;
+    const ofEngine = await adapter.history?.(this.#history.listener, limits);
+
+    return ofEngine
+      ? { store: ofEngine, name: `engine: ${adapter.engine}`, kind: "engine" }
+      : this.#openLocal();
+  }
+
+  async #openLocal(): Promise<Opened | undefined> {
+    const local = this.opensEarly ? undefined : await this.#openOwn(this.#context.store);
     return local ?? this.#openOwn(memoryStore());
   }
 

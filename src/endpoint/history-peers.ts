@@ -19,10 +19,12 @@ const CHECK_MS = 5_000;
 const OWN_REPLICATION = "the nodes of the previous release";
 const UNNAMED_DATABASE = "the database of the previous release";
 
+/** In this order, a new store gets the revocations, because even a fenced node copies them. */
+const SWITCH = "start the new nodes, and then stop all old ones";
+
 const FIXES = {
-  store:
-    "give all nodes the same store: --store files on one machine, or --store postgres on several. To change it, stop all nodes once",
-  release: "stop all nodes once, or add a database as the store before you upgrade",
+  store: `give all nodes the same store: --store files on one machine, or --store postgres on several. To change the store of an application without rooms, ${SWITCH}`,
+  release: `${SWITCH}, or add a database as the store before you upgrade`,
 };
 
 /** Where a node keeps its history. */

@@ -21,6 +21,12 @@ export function requireMethod(name: string, value: unknown, method: string, want
   if (typeof Reflect.get(Object(value), method) !== "function") throw invalid(`${name} must be ${wanted}`);
 }
 
+/** Throws for options or a callback that follow a function's last parameter. `map` passes an index there, which means nothing. */
+export function refuseExtra(call: string, extra: unknown, error = invalid): void {
+  if (extra === Object(extra))
+    throw error(`${call} has too many arguments: remove those that it would ignore`);
+}
+
 /** Why a value is not a whole number in the range, if so. */
 export function rangeFault(value: unknown, [min, max]: OptionRange): string | undefined {
   const isWhole = Number.isSafeInteger(value) || (value === max && max === Number.POSITIVE_INFINITY);

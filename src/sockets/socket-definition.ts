@@ -3,7 +3,7 @@ import type { VerifiedToken } from "../auth/token.js";
 import type { AnyChannel, RouteTarget } from "../channels/channel-definition.js";
 import { phx } from "../channels/protocol/message.js";
 import { patternFault } from "../channels/routes.js";
-import { invalid } from "../options/option-checks.js";
+import { invalid, refuseExtra } from "../options/option-checks.js";
 import { withInherited } from "../options/read-options.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import { type MaybePromise, Refuse } from "../shared/result.js";
@@ -158,7 +158,8 @@ export function socket<Assigns extends object>(
 function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<Assigns, Channels> {
   return {
     ...parts,
-    channel: (pattern, channel, assigns) => {
+    channel: (pattern, channel, assigns, extra?: unknown) => {
+      refuseExtra(`channel(${JSON.stringify(pattern)})`, extra);
       requireOnlyAssigns(pattern, Object(assigns));
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };

@@ -1,7 +1,8 @@
 import { readRules } from "../auth/jwt/rules.js";
 import type { JwtSurroundings } from "../auth/jwt/surroundings.js";
-import type { TokenVerifier } from "../auth/token.js";
+import { invalidOption, type TokenVerifier } from "../auth/token.js";
 import type { JwtOptions } from "../options/jwt-options.js";
+import { refuseExtra } from "../options/option-checks.js";
 import { loadPackage } from "../shared/load-package.js";
 import { systemClock } from "./clock.js";
 import { guardLogger, lineLogger } from "./logger.js";
@@ -27,7 +28,10 @@ export type SystemJwtOptions = JwtOptions & Partial<JwtSurroundings>;
  * socket({ auth: { verifier } });
  * ```
  */
-export function jwt(options: SystemJwtOptions): TokenVerifier {
+export function jwt(options: SystemJwtOptions): TokenVerifier;
+export function jwt(options: SystemJwtOptions, extra?: unknown): TokenVerifier {
+  refuseExtra("jwt", extra, invalidOption);
+
   const { clock = systemClock, logger: given, ...own } = options;
   const rules = readRules(own);
   noteTokenSecrets(own.secret);

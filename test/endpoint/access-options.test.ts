@@ -2,6 +2,7 @@
 
 import { readUIMessageStream } from "ai";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { z } from "zod";
 import { withAnswers } from "../../src/ai.js";
 import { dns, gossip, kubernetes } from "../../src/discovery.js";
 import {
@@ -10,6 +11,8 @@ import {
   error,
   fileStore,
   lineLogger,
+  local,
+  memoryStore,
   mesh,
   phoenixToken,
   phoenixTokenVerifier,
@@ -281,6 +284,61 @@ describe("the start is refused", () => {
       (cause) => cause.message.replace(/^\w+_invalid: /, ""),
     );
     expect(refusal).toBe(message);
+  });
+});
+
+describe("an argument that would be ignored is refused", () => {
+  const handler = () => {};
+  const schema = z.object({});
+  const room = channel().state(() => ({}), { idleMs: 60_000 });
+
+  const method = (name: string, of: object = room) => Reflect.get(of, name).bind(of);
+
+  describe.each<[string, (...values: never[]) => unknown, ...unknown[]]>([
+    ["join", method("join"), schema, handler],
+    ['on("a")', method("on"), "a", schema, handler],
+    ["onOther", method("onOther"), handler],
+    ['intercept("a")', method("intercept"), "a", handler],
+    ["history", method("history"), "a"],
+    ['latest("a")', method("latest"), "a", handler],
+    ["presence", method("presence"), schema, handler],
+    ["info", method("info"), handler],
+    ["terminate", method("terminate"), handler],
+    ["state", method("state", channel()), handler, {}],
+    ['action("a")', method("action"), "a", schema, handler],
+    ['internalAction("a")', method("internalAction"), "a", schema, handler],
+    ['timer("a")', method("timer"), "a", {}, handler],
+    ['task("a")', method("task"), "a", {}, handler],
+    ["givenUp", method("givenUp"), handler],
+    ["idle", method("idle"), handler],
+    ["enter", method("enter"), handler],
+    ["leave", method("leave"), {}, handler],
+    ["view", method("view"), handler],
+    ['channel("a")', app.channel, "a", channel().join(), {}],
+    ["jwt", jwt, { secret }],
+    ["phoenixTokenVerifier", phoenixTokenVerifier, { tokens }],
+    ["memoryStore", memoryStore],
+    ["local", local],
+  ])("by %s", (name, target, ...values) => {
+    it.each([
+      ["options", { auth: { verifier } }],
+      ["a check", () => false],
+    ])("such as %s", (_kind, extra) => {
+      call(target, ...values);
+      expect(() => call(target, ...values, extra)).toThrow(`_invalid: ${name} `);
+    });
+  });
+
+  it("such as a check before the schema and the handler, as in Express", () => {
+    expect(() => call(method("join"), handler, schema, handler)).toThrow("join has too many arguments");
+  });
+
+  it("such as a list of events for the history", () => {
+    expect(() => call(method("history"), ["a"])).toThrow("history takes only the names of events");
+  });
+
+  it("but not the index that map passes", () => {
+    expect([{ secret }].map((...values) => call(jwt, ...values))).toHaveLength(1);
   });
 });
 

@@ -181,8 +181,8 @@ describe("the history in files", () => {
     await add("stays");
 
     for (const name of ["writeFileSync", "writeSync"] as const) {
-      const spy = vi.spyOn(fs, name).mockImplementation(() => {
-        throw Object.assign(new Error("no space left on device"), { code: "ENOSPC" });
+      const spy = vi.spyOn(fs, name).mockImplementation((file) => {
+        throw Object.assign(new Error(`ENOSPC: no space left on device, open '${file}'`), { code: "ENOSPC" });
       });
       onTestFinished(() => {
         spy.mockRestore();
@@ -193,7 +193,8 @@ describe("the history in files", () => {
     await clock.advance(7_000);
 
     expect(await ids()).toEqual(["stays"]);
-    await expect(log.read(keyOf(1))).rejects.toMatchObject({ code: "store_refused" });
+    // The log repeats a line whose reason differs, so the file's random name is left out.
+    await expect(log.read(keyOf(1))).rejects.toThrow(/^store_refused: ENOSPC: no space left.* in .*history$/);
     expect(historyFiles(folder)).toHaveLength(1);
   });
 

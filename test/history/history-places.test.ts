@@ -1,13 +1,15 @@
 /** Linked nodes serve the history only from a place that they share. */
 
-import { cpSync } from "node:fs";
+import { cpSync, rmSync, writeFileSync } from "node:fs";
 import * as current from "simurgh";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { jsonToken, jsonVerifier } from "../support/auth/json-tokens.js";
 import { MemoryLogger } from "../support/channels/node.js";
 import { testSecret } from "../support/engines/pubsub-engines.js";
 import { newFolder } from "../support/history/file-history.js";
 import { ResumingClient } from "../support/history/resuming-client.js";
 import { lastRelease, loadRelease } from "../support/releases/releases.js";
+import { shakeHands } from "../support/transports/handshake.js";
 import { until } from "../support/wait.js";
 
 const { fileStore, memoryStore } = current;
@@ -17,11 +19,12 @@ interface Options {
   readonly store?: Store;
   readonly isOld?: boolean;
   readonly hasHistory?: boolean;
+  readonly hasAuth?: boolean;
   readonly limit?: string;
 }
 
 async function start(name: string, options: Options, peers: readonly { address: string }[] = []) {
-  const { store, isOld = false, hasHistory = true, limit } = options;
+  const { store, isOld = false, hasHistory = true, hasAuth = false, limit } = options;
   const code = isOld ? await loadRelease(lastRelease) : current;
   const plain = code.channel<{ new_msg: object }>();
   const room = (hasHistory ? (plain.history("new_msg") as unknown as typeof plain) : plain)
@@ -33,7 +36,10 @@ async function start(name: string, options: Options, peers: readonly { address: 
 
   const logger = new MemoryLogger();
   const pubsub = code.mesh({ secret: testSecret, peers: peers.map(({ address }) => address) });
-  const sockets = { "/socket": code.socket().channel("room:*", room) };
+  const sockets = {
+    "/socket": code.socket().channel("room:*", room),
+    ...(hasAuth && { "/private": code.socket({ auth: { verifier: jsonVerifier } }) }),
+  };
   const endpoint = code.createEndpoint({ name, sockets, pubsub, logger, ...(store && { store }) });
   onTestFinished(() => endpoint.stop());
 
@@ -146,6 +152,22 @@ it("a limit hides what came before it, also after a restore that nobody has anno
   expect(client.received).toEqual([3, 4].map((n) => ({ from: "server", n })));
 });
 
+it("listen can be called again after the folder has refused the history", async () => {
+  const folder = newFolder();
+  const obstacle = `${folder}/history`;
+  const sockets = { "/socket": current.socket().channel("room:*", current.channel().history("a").join()) };
+  const endpoint = current.createEndpoint({ sockets, store: files(folder), logger: false });
+  onTestFinished(() => endpoint.stop());
+  const listen = () => endpoint.listen({ port: 0, host: "127.0.0.1" });
+
+  writeFileSync(obstacle, "");
+  await expect(listen()).rejects.toMatchObject({ code: "store_unusable" });
+
+  rmSync(obstacle);
+  await listen();
+  expect(endpoint.ready).toBe(true);
+});
+
 describe("a deploy from the last release", () => {
   it.each([
     ["no store", () => undefined],
@@ -155,8 +177,25 @@ describe("a deploy from the last release", () => {
     const fresh = await start("new", { store: store() }, [old]);
 
     expect(fresh.endpoint.ready).toBe(false);
-    expect(JSON.stringify(fresh.logger.lines)).toContain("stop all nodes once");
+    expect(JSON.stringify(fresh.logger.lines)).toContain("then stop all old ones");
     await expectExchange(old.port);
+  });
+
+  it("keeps a sign-out if the new node starts before the old ones stop, as the log says", async () => {
+    const folder = newFolder();
+    const token = jsonToken({ sub: "ada", iat: Date.now() / 1_000 - 5 });
+    const statusAt = async ({ port }: { port: number }) => {
+      const headers = { authorization: `Bearer ${token}` };
+      return (await shakeHands(port, "/private/websocket?vsn=2.0.0", { headers })).status;
+    };
+
+    const old = await start("old", { isOld: true, hasAuth: true });
+    old.endpoint.revoke({ user: "ada" });
+    const fresh = await start("new", { store: files(folder), hasAuth: true }, [old]);
+    await until(async () => (await statusAt(fresh)) === 401, "the new node has the revocation");
+    for (const { endpoint } of [old, fresh]) await endpoint.stop();
+
+    expect(await statusAt(await start("later", { store: files(folder), hasAuth: true }))).toBe(401);
   });
 
   it.each([

@@ -1,4 +1,5 @@
 import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
+import { refuseExtra } from "../../options/option-checks.js";
 
 /**
  * The engine of a single node. It sends nothing, because the runtime delivers to local subscribers itself.
@@ -8,7 +9,10 @@ import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
  * createEndpoint({ sockets: { "/socket": app }, pubsub: local() });
  * ```
  */
-export function local(): PubSubAdapter {
+export function local(): PubSubAdapter;
+export function local(extra?: unknown): PubSubAdapter {
+  refuseExtra("local", extra);
+
   let isStarted = false;
   return {
     engine: "local",

@@ -1,3 +1,4 @@
+import { refuseExtra } from "../../options/option-checks.js";
 import { tokenTables } from "../../options/option-tables.js";
 import { checkNames } from "../../options/read-options.js";
 import { isRecord, type Json, readId } from "../../shared/json.js";
@@ -22,7 +23,9 @@ export interface PhoenixTokenVerifierOptions extends VerifyOptions {
  * socket({ auth: { verifier: phoenixTokenVerifier({ tokens }) } });
  * ```
  */
-export function phoenixTokenVerifier(options: PhoenixTokenVerifierOptions): TokenVerifier {
+export function phoenixTokenVerifier(options: PhoenixTokenVerifierOptions): TokenVerifier;
+export function phoenixTokenVerifier(options: PhoenixTokenVerifierOptions, extra?: unknown): TokenVerifier {
+  refuseExtra("phoenixTokenVerifier", extra, invalidOption);
   checkNames(tokenTables.phoenixTokenVerifier, options, { error: invalidOption });
 
   const { tokens, claims = defaultClaims, maxAgeSeconds } = options;

@@ -156,8 +156,14 @@ export class FileLog implements HistoryDatabase {
     try {
       return this.#files.use(key, work);
     } catch (cause) {
-      if (!REFUSALS.includes(Object(cause).code)) throw cause;
-      throw new SimurghError("store_refused", explainPermission(cause) ?? Object(cause).message, { cause });
+      const { code, message } = Object(cause);
+      if (!REFUSALS.includes(code)) throw cause;
+
+      // Without the file's name, which is new each time, and would make the log repeat the line.
+      const reason = `${message.split(",")[0]}, in ${this.#files.root}`;
+      throw new SimurghError("store_refused", explainPermission({ code, message: reason }) ?? reason, {
+        cause,
+      });
     } finally {
       this.#tidying.onWritten();
     }
