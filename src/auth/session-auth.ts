@@ -96,10 +96,19 @@ export class SessionAuth implements SessionAttachment {
   }
 
   #refusalUnless(isPermitted: boolean): Reply | undefined {
+    // The regular checks don't reach a closed connection, but its channels may still have messages.
+    if (this.#session.ended) this.#isInvalid ||= this.#isExpiredOrRevoked();
     if (isPermitted && !this.#isInvalid) return undefined;
 
     this.#mount.counters.denied_total++;
     return UNAUTHORIZED;
+  }
+
+  #isExpiredOrRevoked(): boolean {
+    const { expiresAtS = Number.POSITIVE_INFINITY } = this.#credential;
+    return (
+      expiresAtS * 1_000 <= this.#mount.clock.now() || this.#mount.revokes(this.#credential, this.#session)
+    );
   }
 
   /** Undefined: everything is allowed. */
@@ -223,12 +232,9 @@ export class SessionAuth implements SessionAttachment {
 
   /** Closes the connection if its token is revoked. MUST NOT throw. */
   checkRevoked(): void {
-    if (!this.#mount.revokes(this.#credential, this.#session)) return;
+    if (!this.#mount.revokes(this.#credential, this.#session) || this.#session.ended) return;
 
-    // Also for a closed connection, whose messages may still wait.
     this.#isInvalid = true;
-    if (this.#session.ended) return;
-
     this.#mount.counters.revoked_closes_total++;
     this.#session.close(closeCodes.tokenRevoked, "token revoked");
   }

@@ -10,6 +10,18 @@ const ISSUE_AHEAD_S = 10;
 /** No clock is this far ahead. The time is in milliseconds, for example. */
 const ISSUE_AHEAD_S_MAX = 100 * 365 * 86_400;
 
+/** The years 2001 to 2286 in milliseconds. Issuers write larger and smaller numbers for "never". */
+const MILLISECONDS = { min: 1e12, max: 1e13 };
+
+const FIELDS: readonly string[] = [
+  "subject",
+  "tokenId",
+  "issuedAtS",
+  "notBeforeS",
+  "expiresAtS",
+  "claims",
+] satisfies (keyof VerifiedToken)[];
+
 /** Of a JSON Web Token. Whoever has one with an ECDSA signature can compute a second valid signature. */
 const SIGNED_PART = /^eyJ[\w-]+\.eyJ[\w-]+(?=\.[\w-]+$)/;
 
@@ -35,6 +47,9 @@ export function liveToken(
   verifying: Verifying,
   lifetimeMaxS: number,
 ): LiveToken | { readonly reason: TokenRefusal; readonly fix: string | undefined } {
+  const mistake = mistakeIn(token);
+  if (mistake !== undefined) return { reason: "invalid", fix: mistake };
+
   const nowS = verifying.nowMs / 1_000;
   // A verifier in plain JavaScript can return null for a missing time.
   const statedS = token.issuedAtS ?? undefined;
@@ -44,8 +59,6 @@ export function liveToken(
   // Without an issue time, the maximum age begins now.
   const tooOldAtS = (statedS ?? nowS) + lifetimeMaxS;
   const expiresAtS = Math.min(token.expiresAtS ?? Number.POSITIVE_INFINITY, tooOldAtS);
-  if (Number.isNaN(expiresAtS))
-    return { reason: "invalid", fix: "the expiry must be a number of seconds since 1970" };
   if (expiresAtS <= nowS) {
     const isTooOld = expiresAtS !== token.expiresAtS;
     const fix = isTooOld
@@ -63,6 +76,18 @@ export function liveToken(
     expiresAtS,
     fingerprint: fingerprintOf(verifying.text),
   };
+}
+
+/** What would keep a token from expiring, or from being revoked by its id. */
+function mistakeIn(token: Omit<VerifiedToken, "claims">): string | undefined {
+  const unknown = Object.keys(token).find(
+    (name) => !FIELDS.includes(name) && Reflect.get(token, name) !== undefined,
+  );
+  if (unknown !== undefined) return `a token has no field ${unknown}: use ${FIELDS.join(", ")}`;
+
+  const expiry = Number(token.expiresAtS ?? 0);
+  const isInSeconds = expiry < MILLISECONDS.min || expiry >= MILLISECONDS.max;
+  return isInSeconds ? undefined : "the expiry must be a number of seconds since 1970";
 }
 
 /**

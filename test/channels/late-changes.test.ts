@@ -5,7 +5,14 @@ import { socket } from "../../src/sockets/socket-definition.js";
 import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
 import type { AnyEvents, AssignsOf } from "../support/channels/any-events.js";
 import { FakeSink } from "../support/channels/fake-sink.js";
-import { type FakeNode, handshake, startNodeOn, tryConnect, turn } from "../support/channels/node.js";
+import {
+  type FakeClient,
+  type FakeNode,
+  handshake,
+  startNodeOn,
+  tryConnect,
+  turn,
+} from "../support/channels/node.js";
 import { FakeAdapter } from "../support/engines/fake-adapter.js";
 
 const ALL = { "room:*": ["*"] };
@@ -127,6 +134,43 @@ describe("a waiting message", () => {
     proceed();
     await turn();
     expect(handled).toEqual([]);
+  });
+
+  describe.each<[string, (client: FakeClient) => void]>([
+    ["a running handler", (client) => [push("slow"), push("quick")].forEach(client.send, client)],
+    ["an async schema", (client) => client.send(push("checked"))],
+    [
+      "a join",
+      (client) => [["2", "2", "guarded:1", "phx_join", {}], push("quick")].forEach(client.send, client),
+    ],
+  ])("behind %s, whose client has gone,", (_where, queue) => {
+    it.each<[string, boolean, () => unknown]>([
+      ["is handled if nothing changes", true, () => {}],
+      ["is handled if another user is revoked", true, () => node.core.revoke({ user: "omar" })],
+      ["isn't if its user is revoked", false, () => node.core.revoke({ user: "ada" })],
+      ["isn't if its token is revoked", false, () => node.core.revoke({ tokenId: "t1" })],
+      ["isn't if its socket is revoked", false, () => node.core.revoke({ socketId: "users_socket:ada" })],
+      [
+        "isn't if all are revoked",
+        false,
+        () => node.core.revoke({ issuedBefore: new Date(node.clock.now()) }),
+      ],
+      ["isn't if its token expires", false, () => node.clock.advance(3_000, turn)],
+    ])("%s", async (_what, isHandled, change) => {
+      await start();
+      const claims = { permissions: { "*": ["*"] }, exp: node.clock.now() / 1_000 + 2 };
+      const client = await node.connect(withToken(token(claims)));
+      await client.join("room:1");
+      queue(client);
+      client.hangUp();
+      await node.clock.advance(200, turn);
+
+      await change();
+      await node.clock.advance(200, turn);
+      proceed();
+      await turn();
+      expect(handled.length > 0).toBe(isHandled);
+    });
   });
 
   it("is handled only if it is permitted by a token that was renewed meanwhile", async () => {

@@ -259,6 +259,14 @@ describe("the start is refused", () => {
     ["socket().auth is false: to admit anyone, leave it out", () => startSocket({ auth: false })],
     ['socket().auth is "": to admit anyone, leave it out', () => startSocket({ auth: "" })],
     ["socket().connect is null: to admit anyone, leave it out", () => startSocket({ connect: null })],
+    [
+      "jwt().audience is undefined: set it, or pass false to allow any",
+      () => jwt({ secret, audience: undefined }),
+    ],
+    [
+      "jwt().issuer is undefined: set it, or pass false to allow any",
+      () => jwt({ secret, issuer: undefined }),
+    ],
     ["socket got false: to admit anyone, use socket()", () => startSocket(false)],
     [
       "auth takes an object of options, not a boolean: lifetimeMaxS, revocationsMax",
@@ -402,6 +410,37 @@ describe("the rights of authorize", () => {
     ],
   ])("with %s get %i", async (_what, status, returned, bearer) => {
     expect((await statusOf(returned, bearer)).status).toBe(status);
+  });
+});
+
+describe("a token that would never expire or be revoked is refused, and the log says why", () => {
+  const nowMs = Date.now();
+
+  it.each<[object, string | undefined]>([
+    [{ expiresAtS: nowMs - 10_000 }, "the expiry must be a number of seconds"],
+    [{ expiresAtS: new Date(nowMs - 10_000) }, "the expiry must be a number of seconds"],
+    [{ expiresAt: nowMs / 1_000 - 10 }, "a token has no field expiresAt"],
+    [{ exp: nowMs / 1_000 - 10 }, "a token has no field exp"],
+    [{ tokenID: "lost" }, "a token has no field tokenID"],
+    [{ jti: "lost" }, "a token has no field jti"],
+    // These mean never.
+    [{ expiresAtS: 253_402_300_799 }, undefined],
+    [{ expiresAtS: Number.MAX_SAFE_INTEGER }, undefined],
+    [{ expiresAtS: null, jti: undefined }, undefined],
+  ])("%j", async (fields, fix) => {
+    const token = { subject: "ada", issuedAtS: nowMs / 1_000, claims: {}, ...fields };
+    const { port, logger } = await start({
+      sockets: { "/socket": call(socket, { auth: { verifier: { verify: () => ({ ok: true, token }) } } }) },
+      api: { authorize: () => ({ token, actions: ["nodes"], topics: [] }) },
+    });
+    const headers = { authorization: "Bearer opaque" };
+
+    const statuses = [
+      (await shakeHands(port, "/socket/websocket?vsn=2.0.0", { headers })).status,
+      (await ask(port, "/api/nodes", { headers })).status,
+    ];
+    expect(statuses).toEqual(fix ? [401, 401] : [101, 200]);
+    if (fix) expect(logger.lines.filter((line) => JSON.stringify(line).includes(fix))).toHaveLength(2);
   });
 });
 

@@ -20,6 +20,11 @@ export function readRules(options: JwtOptions) {
   // A public issuer signs tokens for many audiences with the keys of one URL.
   if (jwksUrl !== undefined && (issuer === undefined || audience === undefined))
     throw invalidOption("jwksUrl requires issuer and audience; false allows any");
+  // An unset variable would turn the check off.
+  for (const name of ["issuer", "audience"] as const) {
+    if (name in options && known[name] === undefined)
+      throw invalidOption(`jwt().${name} is ${options[name]}: set it, or pass false to allow any`);
+  }
   if (!Number.isFinite(clockToleranceS) || clockToleranceS < 0)
     throw invalidOption("clockToleranceS must be a number of at least 0");
 
