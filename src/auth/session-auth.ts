@@ -92,16 +92,20 @@ export class SessionAuth implements SessionAttachment {
   }
 
   mayTrack(_session: AttachedSession, topic: string): boolean {
-    return this.#permissionsOf(topic)?.mayTrack ?? true;
+    return this.#isValid() && (this.#permissionsOf(topic)?.mayTrack ?? true);
   }
 
   #refusalUnless(isPermitted: boolean): Reply | undefined {
-    // The regular checks don't reach a closed connection, but its channels may still have messages.
-    if (this.#session.ended) this.#isInvalid ||= this.#isExpiredOrRevoked();
-    if (isPermitted && !this.#isInvalid) return undefined;
+    if (isPermitted && this.#isValid()) return undefined;
 
     this.#mount.counters.denied_total++;
     return UNAUTHORIZED;
+  }
+
+  #isValid(): boolean {
+    // The regular checks don't reach a closed connection, but its channels may still have messages.
+    if (this.#session.ended) this.#isInvalid ||= this.#isExpiredOrRevoked();
+    return !this.#isInvalid;
   }
 
   #isExpiredOrRevoked(): boolean {

@@ -26,6 +26,9 @@ const SMALL_LEAD_MS_MAX = 1_000;
 const NO_ENTRANCES =
   "no node has told this process where tokens are accepted, so this socket's may still work: revoke the user or the tokenId instead, or use a publisher";
 
+const NO_AUTH =
+  "no socket has auth, so no token is checked: move the check from connect into auth, or use endpoint.disconnect and refuse the client in connect";
+
 export interface SignOutContext {
   /** The time of the cluster, and how far the clock of this node is ahead of it. */
   readonly clock: Clock & { readonly aheadMs?: number };
@@ -34,6 +37,8 @@ export interface SignOutContext {
   readonly reportError: ReportError;
   /** The cause and the fix, if a restart would undo a revocation and nobody has accepted that. */
   readonly whyStoreIsUnfit?: (() => string | undefined) | undefined;
+  /** Whether a socket of this node has `connect`, where the application may check tokens itself. */
+  readonly hasConnect: boolean;
   readonly onRevoked?: (() => void) | undefined;
 }
 
@@ -119,7 +124,8 @@ export class SignOuts {
 
   /** Resolves with the error that it has reported, if another node can't apply a revocation. Rejects if the store fails. */
   async #holdOrFail(read: Revocations): Promise<SimurghError | undefined> {
-    if (kindsOf(read.entries).length === 0) return undefined;
+    const mayLackAuth = this.#context.hasConnect && this.entrances.count === 0;
+    if (kindsOf(read.entries).length === 0 && !mayLackAuth) return undefined;
 
     const ofUser = read.entries.find(({ key }) => isApplicationKey("user", key));
     this.#unnamedBeforeS = Math.max(this.#unnamedBeforeS, ofUser?.issuedBeforeS ?? 0);
@@ -130,6 +136,7 @@ export class SignOuts {
     const missed = this.#reportMissed(read);
     if (missed !== undefined) return missed;
 
+    if (mayLackAuth && !this.peerGaps.knowsEntrances) return this.#reportGap([NO_AUTH]);
     if (ofUser !== undefined) return this.#revokeUnnamed().then(() => undefined);
     return this.#reportGap([this.peerGaps.knowsEntrances ? undefined : NO_ENTRANCES]);
   }

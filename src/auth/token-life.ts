@@ -56,6 +56,12 @@ export function liveToken(
   if (statedS !== undefined && !(Number.isFinite(statedS) && statedS <= nowS + ISSUE_AHEAD_S_MAX))
     return { reason: "not_yet_valid", fix: "the issue time must be a number of seconds since 1970" };
 
+  if ((token.notBeforeS ?? 0) > nowS + ISSUE_AHEAD_S)
+    return {
+      reason: "not_yet_valid",
+      fix: "its notBeforeS is in the future: check the clocks, and that it is in seconds",
+    };
+
   // Without an issue time, the maximum age begins now.
   const tooOldAtS = (statedS ?? nowS) + lifetimeMaxS;
   const expiresAtS = Math.min(token.expiresAtS ?? Number.POSITIVE_INFINITY, tooOldAtS);

@@ -12,6 +12,7 @@ export interface VerifiedToken {
    * also new ones. If `verify` looks up a session, use the current time: the session is valid now.
    */
   readonly issuedAtS: number | undefined;
+  /** When the token becomes valid. Undefined: at once. */
   readonly notBeforeS?: number | undefined;
   /** When the token expires. Undefined: never. */
   readonly expiresAtS?: number | undefined;

@@ -309,6 +309,7 @@ export class EndpointCore {
       ...authContext,
       hashAssigns: options.hashAssigns,
       onRevoked: options.onRevoked,
+      hasConnect: sockets.some(({ connect }) => connect !== undefined),
       whyStoreIsUnfit: () => this.whyStoreIsUnfit(),
       createStorage: storageContext ? (auth) => new StoredRevocations(auth, storageContext) : undefined,
     });

@@ -20,11 +20,12 @@ const OWN_REPLICATION = "the nodes of the previous release";
 const UNNAMED_DATABASE = "the database of the previous release";
 
 /** In this order, a new store gets the revocations, because even a fenced node copies them. */
-const SWITCH = "start the new nodes, and then stop all old ones";
+const SWITCH =
+  "give the new nodes a shared store, start them beside the old ones, and then stop all old ones";
 
 const FIXES = {
   store: `give all nodes the same store: --store files on one machine, or --store postgres on several. To change the store of an application without rooms, ${SWITCH}`,
-  release: `${SWITCH}, or add a database as the store before you upgrade`,
+  release: `${SWITCH}. For a rolling deploy instead, add a database as the store before you upgrade`,
 };
 
 /** Where a node keeps its history. */

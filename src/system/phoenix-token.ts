@@ -3,6 +3,8 @@ import {
   type PhoenixToken,
   type PhoenixTokenOptions,
 } from "../auth/phoenix-token/phoenix-token.js";
+import { invalidOption } from "../auth/token.js";
+import { refuseExtra } from "../options/option-checks.js";
 import { systemClock } from "./clock.js";
 import { noteTokenSecrets } from "./made-up-key.js";
 
@@ -25,7 +27,9 @@ export function noteRevocation(): void {
  * const tokens = phoenixToken({ secret: process.env.SECRET_KEY_BASE ?? "", salt: "user" });
  * ```
  */
-export function phoenixToken(options: SystemPhoenixTokenOptions): PhoenixToken {
+export function phoenixToken(options: SystemPhoenixTokenOptions): PhoenixToken;
+export function phoenixToken(options: SystemPhoenixTokenOptions, extra?: unknown): PhoenixToken {
+  refuseExtra("phoenixToken", extra, invalidOption);
   noteTokenSecrets(options.secret);
   const tokens = createPhoenixToken({ clock: systemClock, ...options });
 

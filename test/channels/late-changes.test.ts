@@ -193,6 +193,17 @@ describe("a waiting message", () => {
   });
 });
 
+it.each(["open", "closed"])("a revoked token may not be tracked, if its connection was %s", async (state) => {
+  await start();
+  const client = await node.connect(withToken(token()));
+  if (state === "closed") client.hangUp();
+  expect(client.session.mayTrack("room:1")).toBe(true);
+
+  node.core.revoke({ user: "ada" });
+  await node.clock.advance(200);
+  expect(client.session.mayTrack("room:1")).toBe(false);
+});
+
 describe("a join with an async schema", () => {
   it("does not call the join handler if the token is revoked during validation", async () => {
     await start();

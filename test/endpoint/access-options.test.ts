@@ -325,6 +325,7 @@ describe("an argument that would be ignored is refused", () => {
     ['channel("a")', app.channel, "a", channel().join(), {}],
     ["jwt", jwt, { secret }],
     ["phoenixTokenVerifier", phoenixTokenVerifier, { tokens }],
+    ["phoenixToken", phoenixToken, { secret, salt: "user" }],
     ["memoryStore", memoryStore],
     ["local", local],
   ])("by %s", (name, target, ...values) => {
@@ -413,7 +414,7 @@ describe("the rights of authorize", () => {
   });
 });
 
-describe("a token that would never expire or be revoked is refused, and the log says why", () => {
+describe("an own verifier's token is refused if a check would miss it, and the log says why", () => {
   const nowMs = Date.now();
 
   it.each<[object, string | undefined]>([
@@ -423,6 +424,8 @@ describe("a token that would never expire or be revoked is refused, and the log 
     [{ exp: nowMs / 1_000 - 10 }, "a token has no field exp"],
     [{ tokenID: "lost" }, "a token has no field tokenID"],
     [{ jti: "lost" }, "a token has no field jti"],
+    [{ notBeforeS: nowMs / 1_000 + 3_600 }, "notBeforeS is in the future"],
+    [{ notBeforeS: nowMs / 1_000 }, undefined],
     // These mean never.
     [{ expiresAtS: 253_402_300_799 }, undefined],
     [{ expiresAtS: Number.MAX_SAFE_INTEGER }, undefined],

@@ -445,6 +445,26 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
     expect(await node.entrances.websocket(ofNobody)).toBe(200);
   });
 
+  describe.each<Revocation>([user, socketId, { tokenId: "lost" }, { issuedBefore: new Date() }])(
+    "for %j, if connect checks the clients and no socket has auth",
+    (revocation) => {
+      const sockets = { "/socket": socket({ connect: () => ({}), id }) };
+
+      it("on a single node", async () => {
+        const { endpoint } = await start({ sockets, api: { keys } });
+        await expect(endpoint.revokeAndWait(revocation)).rejects.toThrow(/revocation_incomplete.*disconnect/);
+      });
+
+      it("unless another node has one", async () => {
+        const { caller } = await startCluster(sockets);
+        const outcome = await caller.endpoint.revokeAndWait(revocation).catch(String);
+        expect(outcome).toEqual(
+          "socketId" in revocation ? expect.stringContaining("no socket ids") : undefined,
+        );
+      });
+    },
+  );
+
   it("for a socket id on a worker that reaches no node", async () => {
     const { endpoint } = await start({ sockets: {}, api: { keys } });
     await expect(endpoint.revokeAndWait(socketId)).rejects.toThrow("no node has told this process");

@@ -177,7 +177,7 @@ describe("a deploy from the last release", () => {
     const fresh = await start("new", { store: store() }, [old]);
 
     expect(fresh.endpoint.ready).toBe(false);
-    expect(JSON.stringify(fresh.logger.lines)).toContain("then stop all old ones");
+    expect(JSON.stringify(fresh.logger.lines)).toContain("give the new nodes a shared store");
     await expectExchange(old.port);
   });
 

@@ -95,8 +95,8 @@ function readClaims(
       subject: readId(sub),
       tokenId: readId(jti),
       issuedAtS: iat,
-      notBeforeS: nbf,
-      // With the tolerance: a token that just passed must not count as expired.
+      // With the tolerance: a token that just passed must not count as early or expired.
+      notBeforeS: nbf === undefined ? undefined : nbf - toleranceS,
       expiresAtS: exp === undefined ? undefined : exp + toleranceS,
       claims: Object.assign(Object.create(null), claims),
     },

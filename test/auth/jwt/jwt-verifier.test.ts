@@ -174,7 +174,7 @@ describe("the time claims of a JWT", () => {
     ["expired just beyond the tolerance", { exp: startS - 5 }, "expired"],
     ["expired within the tolerance", { exp: startS - 4 }, { expiresAtS: startS + 1 }],
     ["not yet valid", { nbf: startS + 6 }, "not_yet_valid"],
-    ["valid within the tolerance", { nbf: startS + 5 }, { notBeforeS: startS + 5 }],
+    ["valid within the tolerance", { nbf: startS + 5 }, { notBeforeS: startS }],
     ["issued in the future", { iat: startS + 6 }, "not_yet_valid"],
     ["an exp that is a string", { exp: String(startS + 600) }, "wrong_claim"],
     ["an exp that is null", { exp: null }, "wrong_claim"],
