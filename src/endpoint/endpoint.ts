@@ -114,6 +114,8 @@ export interface EndpointCoreOptions extends PassedOptions {
   readonly adapter: PubSubAdapter;
   /** True if nobody has named an engine, so that the database of an outbox may link the nodes. */
   readonly lacksEngine?: boolean | undefined;
+  /** True for a worker of `node:cluster` with an engine. */
+  readonly isLinkedWorker?: boolean | undefined;
   /** Undefined is allowed if no channel has state. */
   readonly store?: Store | undefined;
   /** Undefined: a start rejects at once if the store is unreachable. */
@@ -273,8 +275,11 @@ export class EndpointCore {
         store,
         rooms,
         claim,
+        claimIds: options.cluster?.claimIds,
         outbox,
         onFenced: () => this.#moveClients("no common store"),
+        // A fenced worker would still get its share of the clients.
+        whyLocalIsUnfit: () => (options.isLinkedWorker ? this.whyStoreIsUnfit() : undefined),
       });
     this.#historyNode = historyNode;
 

@@ -1,15 +1,19 @@
 import { memoryStore } from "../adapters/memory/memory-store.js";
+import type { ClaimIds } from "../cluster/claim.js";
+import { storesBehindEngines } from "../cluster/engine-secrets.js";
 import type { NodeStatuses } from "../cluster/node-statuses.js";
 import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
 import type { HistoryStatus } from "../cluster/status-message.js";
 import type { HistoryContext, NodeHistory } from "../history/node-history.js";
 import { Notices } from "../history/notices.js";
 import type { HistoryStore } from "../history/store.js";
+import { invalid } from "../options/option-checks.js";
 import type { NodeRooms } from "../rooms/node-rooms.js";
-import type { StoreClaim } from "../rooms/storage/store-claim.js";
+import { Ids } from "../rooms/room-context.js";
+import { StoreClaim } from "../rooms/storage/store-claim.js";
 import type { Store } from "../rooms/store.js";
 import { HistoryPeers, type HistoryPlace } from "./history-peers.js";
-import { identifyStore, type StoreUser } from "./open-stores.js";
+import { claimLook, identifyStore, type StoreUser } from "./open-stores.js";
 import type { NodeOutbox } from "./outbox-node.js";
 
 /** These stores reach no further than one machine, so a server that can keep the history wins over them. */
@@ -22,10 +26,13 @@ interface Context extends Omit<HistoryContext, "eventsOf" | "missed"> {
   readonly store: Store | undefined;
   readonly rooms: NodeRooms | undefined;
   readonly claim: StoreClaim | undefined;
+  readonly claimIds: ClaimIds | undefined;
   readonly outbox: NodeOutbox | undefined;
   /** Equal on nodes whose channels keep the same events. */
   readonly keeps: string;
   onFenced(): void;
+  /** The cause and the fix, if the node must not keep its history in its default files or memory. */
+  whyLocalIsUnfit(): string | undefined;
 }
 
 interface Opened extends HistoryPlace {
@@ -103,7 +110,21 @@ export class HistoryNode implements StoreUser {
       ? this.#openOwn(store)
       : this.#open(outbox?.historyStore, "outbox"));
 
-    return opened ?? (adapter.history === undefined ? this.#openLocal() : undefined);
+    if (opened !== undefined) return opened;
+    if (adapter.history === undefined) return this.#openLocal();
+
+    await this.#checkClaimBehindEngine();
+    return undefined;
+  }
+
+  /** Otherwise, a laptop that names only production's engine would read and write the history of its store. */
+  async #checkClaimBehindEngine(): Promise<void> {
+    const { adapter, claimIds, random, logger } = this.#context;
+    const store = storesBehindEngines.get(adapter);
+    if (store === undefined || claimIds === undefined) return;
+
+    const claim = new StoreClaim({ store, claimIds, ids: new Ids(random), logger });
+    await claimLook(store, claim, this.#context).openStore();
   }
 
   async #openLate(): Promise<Opened | undefined> {
@@ -116,6 +137,9 @@ export class HistoryNode implements StoreUser {
   }
 
   async #openLocal(): Promise<Opened | undefined> {
+    const unfit = this.#context.whyLocalIsUnfit();
+    if (unfit !== undefined) throw invalid(`workers need a store to share their history: ${unfit}`);
+
     const local = this.opensEarly ? undefined : await this.#openOwn(this.#context.store);
     return local ?? this.#openOwn(memoryStore());
   }

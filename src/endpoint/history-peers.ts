@@ -110,11 +110,16 @@ export class HistoryPeers implements HistoryCluster {
   /** Resolves when the linked nodes have answered, or have had the time for it. */
   async meet(isStarting: () => boolean): Promise<void> {
     const { pubsub, adapter, clock } = this.#context;
-    const answeredAtMs = clock.monotonic() + (pubsub.engine === "mesh" ? 0 : ANSWER_MS);
+    const isBroker = pubsub.engine !== "mesh" && pubsub.engine !== "local";
+    const answeredAtMs = clock.monotonic() + (isBroker ? ANSWER_MS : 0);
 
     const isUnknown = (status: Status) =>
       mayReplicate(status) && adapter.replicates?.(status.name) === undefined;
+    // A broker doesn't report the stop of a node that it hasn't listed yet, so the fence would outlast that node.
+    const mayMissStop = () =>
+      this.isFenced && [...this.#heard.keys()].some((node) => !pubsub.nodes().includes(node));
     const isWaiting = () =>
+      mayMissStop() ||
       clock.monotonic() < answeredAtMs ||
       pubsub.nodes().some((node) => !this.#heard.has(node)) ||
       [...this.#heard.values()].some(isUnknown);

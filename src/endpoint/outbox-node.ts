@@ -21,7 +21,7 @@ export class NodeOutbox implements StoreUser {
   /** A test's endpoint must not hear other endpoints, or find the history of an earlier test. */
   staysAlone = false;
   readonly #relay: OutboxRelay;
-  readonly #node: OutboxNode;
+  readonly #node: Omit<OutboxNode, "needsLink">;
   readonly #readerId: string;
   readonly #engine: OutboxEngine | undefined;
   #opened: OpenedOutbox | undefined = undefined;
@@ -33,8 +33,7 @@ export class NodeOutbox implements StoreUser {
     this.#relay = relay;
     this.#readerId = randomText(options.random, 8, "hex");
 
-    // Rooms depend on who is linked: a node whose rooms are in memory would stand back for an older one.
-    const links = options.lacksEngine === true && relay.open !== undefined && !hasRooms(options);
+    const links = isLinkedByOutbox(options);
     // Nodes that expect to be alone can have the same name, such as the default of `simurgh node`.
     this.nodeName = links ? `${options.name}-${this.#readerId.slice(0, 8)}` : options.name;
     this.#node = { nodeName: this.nodeName, clock, logger, claimIds };
@@ -48,7 +47,8 @@ export class NodeOutbox implements StoreUser {
   }
 
   async openStore(): Promise<void> {
-    const opened = await this.#relay.open?.(this.#node);
+    const needsLink = this.#engine !== undefined && !this.staysAlone;
+    const opened = await this.#relay.open?.({ ...this.#node, needsLink });
     this.#opened = opened && this.staysAlone ? { ...opened, link: undefined } : opened;
     if (this.#engine !== undefined) this.#engine.offered = this.#opened?.link?.engine;
   }
@@ -79,7 +79,15 @@ export class NodeOutbox implements StoreUser {
   }
 }
 
-function hasRooms({ sockets }: EndpointCoreOptions): boolean {
+/** Whether a node asks the outbox's database to link it to the other readers. */
+export function isLinkedByOutbox(
+  options: Pick<EndpointCoreOptions, "lacksEngine" | "outbox" | "sockets">,
+): boolean {
+  // Rooms depend on who is linked: a node whose rooms are in memory would stand back for an older one.
+  return options.lacksEngine === true && options.outbox?.open !== undefined && !hasRooms(options.sockets);
+}
+
+function hasRooms(sockets: EndpointCoreOptions["sockets"]): boolean {
   const routes = Object.values(sockets).flatMap((given) => ("socket" in given ? given.socket : given).routes);
   return routes.some(([, route]) => route.callbacks.room !== undefined);
 }

@@ -55,6 +55,8 @@ export interface OutboxCluster {
 /** What a relay knows of its node before that has started. */
 export interface OutboxNode extends Pick<OutboxHost, "nodeName" | "clock" | "logger"> {
   readonly claimIds: ClaimIds;
+  /** Whether the node takes the database's link, if there is one. It can't do that after its start. */
+  readonly needsLink: boolean;
 }
 
 /** The database of an outbox, while its node starts. */
@@ -74,7 +76,7 @@ export interface OutboxStats {
 
 /** Broadcasts what transactions have written to the outbox of a database. All nodes of a cluster have one. */
 export interface OutboxRelay {
-  /** Called first, and changes nothing. Rejects with `store_unusable` if the outbox belongs to another cluster. */
+  /** Called first, and changes nothing. Rejects with `store_unusable` if the outbox belongs to another cluster, or a needed link is in doubt. */
   open?(node: OutboxNode): Promise<OpenedOutbox>;
   /** Begins to relay. Rejects with `store_unusable` or `engine_not_installed`, but not if the database is down. */
   start(host: OutboxHost): Promise<void>;

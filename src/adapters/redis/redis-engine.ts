@@ -1,7 +1,9 @@
+import { storesBehindEngines } from "../../cluster/engine-secrets.js";
 import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
 import { BrokerEngine } from "../broker/engine.js";
 import { resolveBrokerOptions } from "../shared/broker-options.js";
 import { parseServers, type RedisOptions, redisDriver } from "./connection/redis-driver.js";
+import { redisStore } from "./store/redis-store.js";
 
 /**
  * Sends messages through a Redis server or cluster. Needs the package `redis`. Throws `engine_config_invalid` for
@@ -17,8 +19,14 @@ import { parseServers, type RedisOptions, redisDriver } from "./connection/redis
  */
 export function redis(options: RedisOptions = {}): PubSubAdapter {
   const { url, client } = options;
-  return new BrokerEngine(
-    redisDriver(parseServers(options)),
-    resolveBrokerOptions(options, "redis()", { url, client }),
-  );
+  const driver = redisDriver(parseServers(options));
+  const settings = resolveBrokerOptions(options, "redis()", { url, client });
+  const engine = new BrokerEngine(driver, settings);
+
+  if (settings.secret === undefined)
+    storesBehindEngines.set(
+      engine,
+      redisStore({ ...(url && { url }), ...(client && { client }), prefix: settings.prefix }),
+    );
+  return engine;
 }

@@ -130,7 +130,7 @@ export class JobChanges {
         topic: this.#topic,
         name,
         attempts,
-        fix: "fix the cause, and run simurgh rooms retry within 7 days",
+        fix: "fix the cause, and run simurgh rooms retry within 7 days. If the room has ended, first check that the retry can't overwrite what a later room has saved",
       });
       this.#fail(job);
       return;

@@ -2,6 +2,7 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ResumingClient } from "../../support/history/resuming-client.js";
+import { ask } from "../../support/http.js";
 import { dropOnce } from "../../support/postgres/outbox-faults.js";
 import { createDatabase, type TestDatabase } from "../../support/postgres/postgres.js";
 import { fixture, type Program, simurgh, startProgram } from "../../support/program.js";
@@ -68,6 +69,52 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the guide's server", ()
     await moving.reconnect(await portOf(young));
     await until(() => moving.numbersOf("w").includes(61), "the client resumes on the other instance");
     expect(moving.received).toEqual([...numbers, 61].map((n) => ({ from: "w", n })));
+  });
+
+  it.each([
+    ["adds a store", "", "one"],
+    ["removes the store", "one", ""],
+    ["changes the store", "one", "other"],
+  ])(
+    "in a deploy that %s: the new one serves no history until the old one stops",
+    async (_what, from, to) => {
+      const database = await newDatabase();
+      const old = launch(database, "node server.js", { STORE_PREFIX: from });
+      const clients = [await join(old, "room:1"), await join(old, "plain:1")];
+      const young = launch(database, "node server.js", { STORE_PREFIX: to });
+      clients.push(await join(young, "plain:1"));
+      expect((await ask(await portOf(young), "/ready")).status).toBe(503);
+
+      for (const n of [1, 2, 3]) await send(database, n);
+      for (const client of clients) {
+        await until(() => client.numbersOf("w").length >= 3, "all messages");
+        expect(client.numbersOf("w")).toEqual([1, 2, 3]);
+      }
+
+      old.child.kill("SIGTERM");
+      const later = await join(young, "room:1");
+      await send(database, 4);
+      await until(() => later.numbersOf("w").includes(4), "the new instance serves the history");
+    },
+  );
+
+  describe("while its database is down", () => {
+    const down = { url: "postgresql://127.0.0.1:1/none" } as TestDatabase;
+    const production = { NODE_ENV: "production" };
+
+    it("doesn't start in production, where it would never be linked", async () => {
+      const program = launch(down, "node server.js", production);
+      await expect(portOf(program)).rejects.toThrow(/store_unusable.*links the instances.*pubsub: local/);
+    });
+
+    it("waits for it under a command", async () => {
+      const program = launch(down, "simurgh node", production);
+      await until(() => program.stderr.includes("waiting for the store"), "the node waits");
+    });
+
+    it("starts in development", async () => {
+      expect(await portOf(launch(down, "node server.js"))).toBeGreaterThan(0);
+    });
   });
 
   it("with another secret refuses to start, also while the cluster is scaled to zero", async () => {

@@ -449,6 +449,30 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     await expectAll([production], 5);
   });
 
+  it("without a secret: production keeps a laptop out, also while it's scaled to zero", async () => {
+    const database = await newDatabase();
+    const run = async (NODE_ENV: string, secret = "") => {
+      vi.stubEnv("NODE_ENV", NODE_ENV);
+      vi.stubEnv("SIMURGH_SECRET", secret);
+      await (await start(database.url)).endpoint.stop();
+    };
+
+    await run("development");
+    await run("production");
+    await send(database, 1);
+    for (const secret of ["", NEW])
+      await expect(run("development", secret)).rejects.toThrow(/is read in production.*release-store/);
+    expect(await waiting(database)).toBe(2);
+
+    // The first secret takes the claim over.
+    await run("production");
+    await run("production", OLD);
+    await expect(run("production")).rejects.toThrow("belongs to a cluster");
+
+    await releaseOutbox({ url: database.url });
+    await run("development");
+  });
+
   it("aren't claimed by a secondary cluster, or released with another cluster's store", async () => {
     const { url } = await newDatabase();
     const options = {

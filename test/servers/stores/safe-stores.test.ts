@@ -15,6 +15,8 @@ const node = [main, "node", app, "--port", "0"];
 const up = [main, "up", app, "--nodes", "1", "--balancer", "embedded", "--port", "0"];
 const [PRODUCTION, OTHER] = ["the secret of production", "the secret of a developer"];
 
+const historyOnly = { NO_ROOMS: "1", HISTORY: "1" };
+
 let folder = "";
 
 beforeEach(() => {
@@ -63,6 +65,12 @@ describe("a store that nobody has named", () => {
     ],
     ["the workers of node:cluster", [app], { WORKERS: "1" }, /node:cluster.*postgresStore/],
     [
+      "linked workers with history",
+      [app],
+      { ...historyOnly, WORKERS: "1", MESH: PRODUCTION },
+      /share their history.*postgresStore/,
+    ],
+    [
       "a folder on Heroku",
       node,
       { DYNO: "1", SIMURGH_STORE: "files", SIMURGH_STORE_FOLDER: "a" },
@@ -71,6 +79,13 @@ describe("a store that nobody has named", () => {
   ])("stops the start of %s", async (_what, args, env, refusal) => {
     expect((await start(args, env)).result).toMatch(refusal);
     expect(existsSync(join(folder, ".simurgh", "store"))).toBe(false);
+  });
+
+  it.each<[string, NodeJS.ProcessEnv]>([
+    ["one node with history", { ...production, ...historyOnly, MESH: PRODUCTION }],
+    ["linked workers without history", { NO_ROOMS: "1", WORKERS: "1", MESH: PRODUCTION }],
+  ])("doesn't stop %s", async (_what, env) => {
+    expect((await start([app], env)).result).toBe("started");
   });
 
   it("is named by the setting in the message, which keeps today's rooms", async () => {
@@ -121,6 +136,29 @@ for (const store of lastingStores) {
     },
   );
 }
+
+it.skipIf(requireServer("redis-server").missing)(
+  "Redis as the engine of a node without a secret doesn't open the history of a claimed store",
+  async () => {
+    const server = await (lastingStores.find(({ name }) => name === "redis") ?? expect.fail()).start();
+    onTestFinished(() => server.end());
+    const laptop = { ...historyOnly, SIMURGH_ENGINE: "redis", REDIS_URL: server.address };
+    const resultOf = async (env: NodeJS.ProcessEnv) => {
+      const { result, stop } = await start(node, { ...laptop, ...env });
+      await stop();
+      return result;
+    };
+
+    expect(await resultOf({})).toBe("started");
+    expect(await resultOf({ SIMURGH_STORE: "redis", SIMURGH_SECRET: PRODUCTION })).toBe("started");
+
+    expect(await resultOf({})).toEqual(isRefused);
+    expect(await resultOf({ SIMURGH_STORE: "files" })).toEqual(isRefused);
+    // These have other keys.
+    expect(await resultOf({ SIMURGH_SECRET: OTHER })).toBe("started");
+    expect(await resultOf({ SIMURGH_PREFIX: "laptop" })).toBe("started");
+  },
+);
 
 describe("on PostgreSQL", () => {
   async function startProduction() {

@@ -1,12 +1,15 @@
 import type { Client } from "pg";
+import type { ClaimIds } from "../../../cluster/claim.js";
 import type { OutboxCluster, OutboxHost } from "../../../endpoint/outbox-relay.js";
 import { pauseWhile } from "../../../shared/pause.js";
 import {
   type Claim,
   changeClaim,
+  isClaimedBySecret,
   nextClaim,
   OutboxRefusal,
   readClaim,
+  readerIds,
   requireMember,
 } from "./outbox-claim.js";
 import { batchBytesMax, type Row } from "./outbox-tables.js";
@@ -60,6 +63,7 @@ export class Attendance {
   readonly #client: Client;
   readonly #host: OutboxHost;
   readonly #cluster: OutboxCluster;
+  readonly #claimIds: ClaimIds;
   readonly #standing: Standing;
   readonly #schema: string;
   /** Undefined: not admitted. Times are monotonic. */
@@ -75,6 +79,7 @@ export class Attendance {
     this.#client = client;
     this.#host = host;
     this.#cluster = cluster;
+    this.#claimIds = readerIds(cluster.claimIds);
     this.#standing = standing;
     this.#schema = schema;
   }
@@ -140,9 +145,9 @@ export class Attendance {
 
   /** Decides by the roster in the batch's first row. Throws an {@link OutboxRefusal}. */
   share(rows: readonly Row[]): Share {
-    const { readerId, claimIds } = this.#cluster;
+    const { readerId } = this.#cluster;
     const { claim, readers, spare } = parseRoster(rows[0]?.roster);
-    requireMember(claim, claimIds, this.#schema);
+    requireMember(claim, this.#claimIds, this.#schema);
 
     const strangers = this.#note(readers);
     // This batch would overtake the copies of a reader that it reaches.
@@ -166,7 +171,7 @@ export class Attendance {
   async #admit(): Promise<void> {
     const standing = this.#standing;
     this.#admittedAtMs = undefined;
-    requireMember(await readClaim(this.#client, this.#schema), this.#cluster.claimIds, this.#schema);
+    requireMember(await readClaim(this.#client, this.#schema), this.#claimIds, this.#schema);
 
     // Later, missing tables mean that a restore is running.
     await this.tables.inspect(!standing.hasBeenMember);
@@ -179,14 +184,14 @@ export class Attendance {
 
   async #keepClaim(seen: Claim): Promise<void> {
     const next = (claim: Claim): Claim => {
-      requireMember(claim, this.#cluster.claimIds, this.#schema);
-      if ((claim ?? []).length === 0 && !this.#cluster.mayClaim()) return undefined;
-      return nextClaim(claim, this.#cluster.claimIds, this.#standing.hasJoined);
+      requireMember(claim, this.#claimIds, this.#schema);
+      if (!isClaimedBySecret(claim) && !this.#cluster.mayClaim()) return undefined;
+      return nextClaim(claim, this.#claimIds, this.#standing.hasJoined);
     };
 
     try {
       const claim = next(seen) === undefined ? seen : await changeClaim(this.#client, this.#schema, next);
-      this.#standing.hasJoined ||= claim?.some((id) => id === this.#cluster.claimIds.own) === true;
+      this.#standing.hasJoined ||= claim?.some((id) => id === this.#claimIds.own) === true;
       this.#standing.hasBeenMember = true;
     } catch (cause) {
       this.#admittedAtMs = undefined;

@@ -6,6 +6,7 @@
 import type { Client } from "pg";
 import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../../cluster/claim.js";
 import { SimurghError } from "../../../shared/errors.js";
+import { signOfProduction } from "../../../system/production.js";
 import { cannotOpen } from "../../shared/store-errors.js";
 import { Dialer } from "../connection/dialer.js";
 import { limitLockWait } from "../connection/lock-timeout.js";
@@ -14,6 +15,9 @@ import { sessionOf } from "../connection/session.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
 
 const LABEL = "read by the cluster:";
+
+/** Stands for every node in production that has no secret. A reader deletes messages, so a laptop must not be one. */
+const PRODUCTION = "0".repeat(16);
 
 /** Undefined: none was written, or it was deleted by hand. Empty: it was released. */
 export type Claim = readonly string[] | undefined;
@@ -43,6 +47,16 @@ export async function readClaim(client: Client, schema: string): Promise<Claim> 
   return parseClaim(row?.v);
 }
 
+/** The ids with which a node reads an outbox. */
+export function readerIds(ids: ClaimIds): ClaimIds {
+  if (signOfProduction() === undefined) return ids;
+  return { own: ids.own ?? PRODUCTION, known: [...ids.known, PRODUCTION] };
+}
+
+export function isClaimedBySecret(claim: Claim): boolean {
+  return claim?.some((id) => id !== PRODUCTION) === true;
+}
+
 /** Throws an {@link OutboxRefusal}. */
 export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void {
   if (isMember(claim ?? [], ids)) return;
@@ -50,7 +64,17 @@ export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void
   const release = `simurgh release-store --store postgres --outbox --schema ${schema}`;
   const separate =
     "another schema, with the option schema of postgres() (--prefix doesn't separate outboxes)";
-  throw new OutboxRefusal(notMemberMessage(`The outbox in the schema ${schema}`, separate, release));
+  const outbox = `The outbox in the schema ${schema}`;
+  if (isClaimedBySecret(claim)) throw new OutboxRefusal(notMemberMessage(outbox, separate, release));
+
+  throw new OutboxRefusal(
+    [
+      `${outbox} is read in production, so this node leaves it alone.`,
+      `For another environment, use another database, or ${separate}.`,
+      "A node or worker in production needs NODE_ENV=production.",
+      `If production doesn't use this database, hand it over with: ${release}`,
+    ].join(" "),
+  );
 }
 
 /** The claim that a member should leave, or undefined to leave it as it is. */
@@ -58,7 +82,9 @@ export function nextClaim(claim: Claim, ids: ClaimIds, hasJoined: boolean): Clai
   if (ids.own === undefined) return undefined;
 
   if (!hasJoined) {
-    const next = claimAtStart(claim ?? [], ids);
+    // The first secret ends the claim of all other nodes in production.
+    const known = ids.known.filter((id) => id !== PRODUCTION || id === ids.own);
+    const next = claimAtStart(claim ?? [], { ...ids, known });
     return next.join() === claim?.join() ? undefined : next;
   }
 

@@ -12,15 +12,17 @@ import type { Clock } from "../../../shared/clock.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { pause } from "../../../shared/pause.js";
 import { resultWithin, settlesWithin } from "../../../shared/settles-within.js";
+import { signOfProduction } from "../../../system/production.js";
 import type { ErrorClass } from "../../shared/error-class.js";
 import { ServerConnection } from "../../shared/server-connection.js";
+import { cannotOpen } from "../../shared/store-errors.js";
 import type { PostgresClientOptions } from "../connection/access.js";
 import { Dialer, loadPg } from "../connection/dialer.js";
 import { errorClassOf, faultOf, unwrapped } from "../connection/postgres-errors.js";
 import { defaultSchema, requireSchema } from "../install-sql.js";
 import { Attendance, type Standing } from "./attendance.js";
 import { databaseLink } from "./database-link.js";
-import { OutboxRefusal, readClaim, requireMember } from "./outbox-claim.js";
+import { OutboxRefusal, readClaim, readerIds, requireMember } from "./outbox-claim.js";
 import { OutboxReader } from "./outbox-reader.js";
 import { OutboxTables } from "./outbox-tables.js";
 import { admissionMs, StrangerRefusal } from "./sole-readers.js";
@@ -48,8 +50,11 @@ const stopMs = 3_000;
 
 const retryMs = 500;
 
-/** How long a start waits for the database. After that, the node starts without it. */
+/** How long a start waits for the database. After that, the node starts without it, unless it needs the link. */
 const startMs = 5_000;
+
+const NEEDS_DATABASE =
+  "Its database links the instances, so each one needs it to start. To start without it and stay unlinked, pass pubsub: local()";
 
 interface Link {
   readonly client: Client;
@@ -83,6 +88,19 @@ async function unlessUnavailable<Result>(
     const reason = unwrapped(cause);
     if (reason instanceof OutboxRefusal) throw reason;
     return undefined;
+  }
+}
+
+/** Waits for a step of the start, which fails with it. */
+async function requireAnswer<Result>(clock: Clock, limitMs: number, step: Promise<Result>): Promise<Result> {
+  try {
+    return await resultWithin(clock, limitMs, step);
+  } catch (cause) {
+    const reason = unwrapped(cause);
+    if (reason instanceof OutboxRefusal) throw reason;
+
+    const fault = Object.values(faultOf(cause)).join("; ");
+    throw cannotOpen("outbox", cause, () => `${fault}. ${NEEDS_DATABASE}`);
   }
 }
 
@@ -131,12 +149,15 @@ class PostgresRelay implements OutboxRelay {
     };
 
     const inspection = connection.use(async ({ client }) => {
-      requireMember(await readClaim(client, schema), node.claimIds, schema);
+      requireMember(await readClaim(client, schema), readerIds(node.claimIds), schema);
       return databaseLink(client, this.#options, node.claimIds);
     });
 
+    const mustAnswer = node.needsLink && signOfProduction() !== undefined;
+    const wait = mustAnswer ? requireAnswer : unlessUnavailable;
+
     try {
-      return { link: await unlessUnavailable(node.clock, startMs, inspection), close };
+      return { link: await wait(node.clock, startMs, inspection), close };
     } catch (cause) {
       close();
       throw cause;
