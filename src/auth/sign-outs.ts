@@ -27,7 +27,7 @@ const NO_ENTRANCES =
   "no node has told this process where tokens are accepted, so this socket's may still work: revoke the user or the tokenId instead, or use a publisher";
 
 const NO_AUTH =
-  "no socket has auth, so no token is checked: move the check from connect into auth, or use endpoint.disconnect and refuse the client in connect";
+  "no socket here or on a linked node has auth, so connect may still admit these tokens: move the check into auth, or use endpoint.disconnect and refuse the client in connect. For another application's tokens, use a publisher";
 
 export interface SignOutContext {
   /** The time of the cluster, and how far the clock of this node is ahead of it. */

@@ -277,9 +277,8 @@ export class EndpointCore {
         claim,
         claimIds: options.cluster?.claimIds,
         outbox,
+        isLinkedWorker: options.isLinkedWorker === true,
         onFenced: () => this.#moveClients("no common store"),
-        // A fenced worker would still get its share of the clients.
-        whyLocalIsUnfit: () => (options.isLinkedWorker ? this.whyStoreIsUnfit() : undefined),
       });
     this.#historyNode = historyNode;
 
@@ -502,7 +501,12 @@ export class EndpointCore {
 
       // Last, because it broadcasts at once.
       if (this.#state === "starting")
-        await this.nodeOutbox?.start(this.pubsub, this.#messagesKept, this.#isPrimary);
+        await this.nodeOutbox?.start({
+          pubsub: this.pubsub,
+          messagesKept: this.#messagesKept,
+          mayClaim: this.#isPrimary,
+          onRefused: () => this.#moveClients("outbox refused"),
+        });
     } catch (cause) {
       await this.stop();
       throw cause;

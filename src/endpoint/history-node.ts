@@ -30,9 +30,8 @@ interface Context extends Omit<HistoryContext, "eventsOf" | "missed"> {
   readonly outbox: NodeOutbox | undefined;
   /** Equal on nodes whose channels keep the same events. */
   readonly keeps: string;
+  readonly isLinkedWorker: boolean;
   onFenced(): void;
-  /** The cause and the fix, if the node must not keep its history in its default files or memory. */
-  whyLocalIsUnfit(): string | undefined;
 }
 
 interface Opened extends HistoryPlace {
@@ -137,10 +136,14 @@ export class HistoryNode implements StoreUser {
   }
 
   async #openLocal(): Promise<Opened | undefined> {
-    const unfit = this.#context.whyLocalIsUnfit();
-    if (unfit !== undefined) throw invalid(`workers need a store to share their history: ${unfit}`);
+    const { store, isLinkedWorker } = this.#context;
+    // Fencing would not help: workers share a port, so a fenced one still gets its share of the clients.
+    if (isLinkedWorker && store?.name !== "files")
+      throw invalid(
+        "linked workers can't share their history in memory: pass store: fileStore({ folder }), or a database",
+      );
 
-    const local = this.opensEarly ? undefined : await this.#openOwn(this.#context.store);
+    const local = this.opensEarly ? undefined : await this.#openOwn(store);
     return local ?? this.#openOwn(memoryStore());
   }
 

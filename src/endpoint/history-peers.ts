@@ -91,6 +91,10 @@ export class HistoryPeers implements HistoryCluster {
     return this.#conflict.isFenced;
   }
 
+  hasOtherPlace(node: string): boolean {
+    return this.#conflict.hasOtherStore(node);
+  }
+
   get readsTopicsOfPositions(): boolean {
     return [...this.#heard.values()].every(
       ({ release = 0, storesHistory }) =>

@@ -23,17 +23,28 @@ const permanent: readonly ErrorCode[] = [
 /** Who gets a message without history. A message with history goes wherever the history is shared, and only once. */
 type Reach = "cluster" | "node";
 
-interface Parts
+export interface HostParts
   extends Pick<NodeParts, "pubsub" | "clock" | "logger">,
-    Pick<OutboxCluster, "readerId" | "claimIds" | "mayClaim"> {
+    Pick<OutboxCluster, "readerId" | "claimIds" | "isProduction" | "mayClaim" | "onRefused"> {
   readonly peers: OutboxPeers;
   /** `messages` of the history, which is also the measure for its ids. */
   readonly messagesKept: number;
 }
 
 /** Broadcasts the messages of a relay as `endpoint.broadcast` does, but with one order for all events of a topic. */
-export function outboxHost(parts: Parts): OutboxHost {
-  const { pubsub, clock, logger, messagesKept, peers, readerId, claimIds, mayClaim } = parts;
+export function outboxHost(parts: HostParts): OutboxHost {
+  const {
+    pubsub,
+    clock,
+    logger,
+    messagesKept,
+    peers,
+    readerId,
+    claimIds,
+    isProduction,
+    mayClaim,
+    onRefused,
+  } = parts;
   /** Messages that the history has not confirmed yet. */
   const unconfirmed = new Set<Promise<unknown>>();
 
@@ -99,12 +110,15 @@ export function outboxHost(parts: Parts): OutboxHost {
     logger,
     // Half of the ids, because other messages have ids as well.
     batchMax: Math.min(batchMax, Math.ceil((messagesKept * idsPerMessage) / 2)),
-    nodes: () => peers.nodes(),
+    nodes: () => peers.nodes().filter((node) => !pubsub.history?.isKeptElsewhereBy(node)),
     send: (message) => send(message, "cluster"),
     cluster: {
       readerId,
       claimIds,
+      isProduction,
       mayClaim,
+      onRefused,
+      isFenced: () => pubsub.history?.isFenced === true,
       linksLate: pubsub.engine === "mesh",
       reaches: (reader) => peers.reaches(reader),
       ask: () => peers.ask(),

@@ -1,14 +1,13 @@
-import type { PubSub } from "../channels/delivery/pubsub.js";
 import type { PubSubAdapter } from "../cluster/pubsub-adapter.js";
-import type { NodeHistory } from "../history/node-history.js";
 import type { Store } from "../rooms/store.js";
 import type { Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
 import { randomText } from "../shared/random.js";
+import { signOfProduction } from "../system/production.js";
 import type { EndpointCoreOptions } from "./endpoint.js";
 import type { StoreUser } from "./open-stores.js";
 import { OutboxEngine } from "./outbox-engine.js";
-import { outboxHost } from "./outbox-host.js";
+import { type HostParts, outboxHost } from "./outbox-host.js";
 import { OutboxPeers } from "./outbox-peers.js";
 import type { OpenedOutbox, OutboxNode, OutboxRelay } from "./outbox-relay.js";
 
@@ -21,7 +20,7 @@ export class NodeOutbox implements StoreUser {
   /** A test's endpoint must not hear other endpoints, or find the history of an earlier test. */
   staysAlone = false;
   readonly #relay: OutboxRelay;
-  readonly #node: Omit<OutboxNode, "needsLink">;
+  readonly #node: Omit<OutboxNode, "isProduction" | "needsLink">;
   readonly #readerId: string;
   readonly #engine: OutboxEngine | undefined;
   #opened: OpenedOutbox | undefined = undefined;
@@ -46,9 +45,14 @@ export class NodeOutbox implements StoreUser {
     return this.#engine && this.#opened?.link?.store;
   }
 
+  get #isProduction(): boolean {
+    return !this.staysAlone && signOfProduction() !== undefined;
+  }
+
   async openStore(): Promise<void> {
-    const needsLink = this.#engine !== undefined && !this.staysAlone;
-    const opened = await this.#relay.open?.({ ...this.#node, needsLink });
+    const isProduction = this.#isProduction;
+    const needsLink = isProduction && this.#engine !== undefined;
+    const opened = await this.#relay.open?.({ ...this.#node, isProduction, needsLink });
     this.#opened = opened && this.staysAlone ? { ...opened, link: undefined } : opened;
     if (this.#engine !== undefined) this.#engine.offered = this.#opened?.link?.engine;
   }
@@ -58,15 +62,17 @@ export class NodeOutbox implements StoreUser {
     this.#opened = undefined;
   }
 
-  /** Call it last, because it broadcasts at once. `messagesKept` is the history's limit. */
-  async start(pubsub: PubSub<NodeHistory>, messagesKept: number, mayClaim: () => boolean): Promise<void> {
+  /** Call it last, because it broadcasts at once. */
+  async start(parts: Pick<HostParts, "pubsub" | "messagesKept" | "mayClaim" | "onRefused">): Promise<void> {
     const readerId = this.#readerId;
-    const peers = new OutboxPeers(pubsub, readerId, this.#node.clock);
+    const peers = new OutboxPeers(parts.pubsub, readerId, this.#node.clock);
     this.#peers = peers;
 
     await peers.start();
     if (this.#peers === peers)
-      await this.#relay.start(outboxHost({ ...this.#node, pubsub, messagesKept, peers, readerId, mayClaim }));
+      await this.#relay.start(
+        outboxHost({ ...this.#node, ...parts, peers, readerId, isProduction: this.#isProduction }),
+      );
   }
 
   async stop(): Promise<void> {

@@ -22,7 +22,7 @@ export interface OutboxHost {
   readonly logger: Logger;
   /** Messages that MAY be sent at the same time: the history remembers the ids of more. */
   readonly batchMax: number;
-  /** Names of the other nodes that are reachable now. */
+  /** Names of the other nodes that are reachable now, and share the history. */
   nodes(): readonly string[];
   /**
    * Broadcasts a message. Messages of one topic keep their order, also if they are sent without waiting. Resolves when topics with
@@ -38,8 +38,13 @@ export interface OutboxCluster {
   /** Identifies this start of this node. Names don't: two fleets have the same ones. */
   readonly readerId: string;
   readonly claimIds: ClaimIds;
+  readonly isProduction: boolean;
   /** False while another cluster is the primary of this node's store. */
   mayClaim(): boolean;
+  /** Whether an older node keeps the history elsewhere, so that only that one can store messages. */
+  isFenced(): boolean;
+  /** Call it when the node may no longer read the outbox. Its clients then move to one that may. */
+  onRefused(): void;
   /** Whether links to other nodes can still form after the start, as in the mesh. */
   readonly linksLate: boolean;
   /** Whether `send` reaches the clients of that reader. */
@@ -55,7 +60,8 @@ export interface OutboxCluster {
 /** What a relay knows of its node before that has started. */
 export interface OutboxNode extends Pick<OutboxHost, "nodeName" | "clock" | "logger"> {
   readonly claimIds: ClaimIds;
-  /** Whether the node takes the database's link, if there is one. It can't do that after its start. */
+  readonly isProduction: boolean;
+  /** Whether the node must not start before it knows if the database can link it. It can't take a link later. */
   readonly needsLink: boolean;
 }
 

@@ -6,8 +6,9 @@ import { local } from "../../../src/adapters/memory/local-engine.js";
 import { mesh } from "../../../src/adapters/mesh/mesh.js";
 import { releaseOutbox } from "../../../src/adapters/postgres/outbox/outbox-claim.js";
 import type { EndpointOptions } from "../../../src/endpoint/endpoint-types.js";
-import { channel, memoryStore, socket } from "../../../src/index.js";
+import { channel, createEndpoint, memoryStore, socket } from "../../../src/index.js";
 import { postgres, postgresEngine, postgresStore } from "../../../src/postgres.js";
+import { connect } from "../../../src/testing/index.js";
 import { useEndpoints } from "../../support/channels/endpoints.js";
 import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
 import { controlTime } from "../../support/fast-time.js";
@@ -65,9 +66,10 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     const errors: string[] = [];
     const error = (message: string, fields?: object) => void errors.push(JSON.stringify([message, fields]));
     const logger = { debug() {}, info() {}, warn() {}, error };
+    const outbox = postgres({ url });
     const { endpoint, port } = await startEndpoint({
       sockets: { "/socket": app },
-      outbox: postgres({ url }),
+      outbox,
       logger,
       ...options,
     });
@@ -78,7 +80,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     await endpoint.history("room:1");
     // On the engine of PostgreSQL, a subscription takes an exchange.
     await until(() => !endpoint.stats().pubsub.queued_bytes, "the node has subscribed");
-    return { endpoint, port, received, errors };
+    return { endpoint, port, outbox, received, errors };
   }
   type Node = Awaited<ReturnType<typeof start>>;
 
@@ -471,6 +473,47 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
 
     await releaseOutbox({ url: database.url });
     await run("development");
+  });
+
+  it("a test's endpoint doesn't claim the outbox for production", async () => {
+    const { url } = await newDatabase();
+    vi.stubEnv("NODE_ENV", "production");
+    const tested = createEndpoint({ sockets: { "/socket": app }, outbox: postgres({ url }), logger: false });
+    await connect(tested);
+    await tested.stop();
+
+    vi.stubEnv("NODE_ENV", "test");
+    expect((await start(url)).endpoint.ready).toBe(true);
+  });
+
+  it("one that is refused later sends its clients away", async () => {
+    const { url } = await newDatabase();
+    const client = await openWire((await start(url)).port, "/socket/websocket?vsn=2.0.0");
+    onTestFinished(() => client.close());
+
+    await start(url, { secretKeyBase: OLD.repeat(3) });
+    expect((await until(() => client.closing, "the connection is closed")).code).toBe(1012);
+  });
+
+  it("one whose history is fenced leaves the messages to the others, even if it's first by name", async () => {
+    const database = await newDatabase();
+    const old = await start(database.url, { name: "z" });
+    const outbox = postgres({ url: database.url });
+    const errors: string[] = [];
+    const { endpoint } = await startEndpoint({
+      name: "a",
+      sockets: { "/socket": app },
+      outbox,
+      store: postgresStore({ url: database.url }),
+      logger: { debug() {}, info() {}, warn() {}, error: (message) => void errors.push(message) },
+    });
+    expect(endpoint.ready).toBe(false);
+
+    await sendSlowly(database, 1, 20);
+    await expectAll([old], 20);
+    // Only the first reader has statistics.
+    expect([old.outbox.stats !== undefined, outbox.stats]).toEqual([true, undefined]);
+    expect(errors).not.toContain("outbox not relayed");
   });
 
   it("aren't claimed by a secondary cluster, or released with another cluster's store", async () => {

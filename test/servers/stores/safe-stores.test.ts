@@ -68,7 +68,13 @@ describe("a store that nobody has named", () => {
       "linked workers with history",
       [app],
       { ...historyOnly, WORKERS: "1", MESH: PRODUCTION },
-      /share their history.*postgresStore/,
+      /share their history.*fileStore/,
+    ],
+    [
+      "linked workers with history, even in named memory",
+      [app],
+      { ...historyOnly, WORKERS: "1", MESH: PRODUCTION, SIMURGH_STORE: "memory" },
+      /share their history.*fileStore/,
     ],
     [
       "a folder on Heroku",

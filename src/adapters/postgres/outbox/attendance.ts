@@ -79,7 +79,7 @@ export class Attendance {
     this.#client = client;
     this.#host = host;
     this.#cluster = cluster;
-    this.#claimIds = readerIds(cluster.claimIds);
+    this.#claimIds = readerIds(cluster);
     this.#standing = standing;
     this.#schema = schema;
   }

@@ -5,8 +5,8 @@
 
 import type { Client } from "pg";
 import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../../cluster/claim.js";
+import type { OutboxNode } from "../../../endpoint/outbox-relay.js";
 import { SimurghError } from "../../../shared/errors.js";
-import { signOfProduction } from "../../../system/production.js";
 import { cannotOpen } from "../../shared/store-errors.js";
 import { Dialer } from "../connection/dialer.js";
 import { limitLockWait } from "../connection/lock-timeout.js";
@@ -48,8 +48,11 @@ export async function readClaim(client: Client, schema: string): Promise<Claim> 
 }
 
 /** The ids with which a node reads an outbox. */
-export function readerIds(ids: ClaimIds): ClaimIds {
-  if (signOfProduction() === undefined) return ids;
+export function readerIds({
+  claimIds: ids,
+  isProduction,
+}: Pick<OutboxNode, "claimIds" | "isProduction">): ClaimIds {
+  if (!isProduction) return ids;
   return { own: ids.own ?? PRODUCTION, known: [...ids.known, PRODUCTION] };
 }
 

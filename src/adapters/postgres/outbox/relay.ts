@@ -12,7 +12,6 @@ import type { Clock } from "../../../shared/clock.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { pause } from "../../../shared/pause.js";
 import { resultWithin, settlesWithin } from "../../../shared/settles-within.js";
-import { signOfProduction } from "../../../system/production.js";
 import type { ErrorClass } from "../../shared/error-class.js";
 import { ServerConnection } from "../../shared/server-connection.js";
 import { cannotOpen } from "../../shared/store-errors.js";
@@ -149,12 +148,11 @@ class PostgresRelay implements OutboxRelay {
     };
 
     const inspection = connection.use(async ({ client }) => {
-      requireMember(await readClaim(client, schema), readerIds(node.claimIds), schema);
+      requireMember(await readClaim(client, schema), readerIds(node), schema);
       return databaseLink(client, this.#options, node.claimIds);
     });
 
-    const mustAnswer = node.needsLink && signOfProduction() !== undefined;
-    const wait = mustAnswer ? requireAnswer : unlessUnavailable;
+    const wait = node.needsLink ? requireAnswer : unlessUnavailable;
 
     try {
       return { link: await wait(node.clock, startMs, inspection), close };
@@ -242,12 +240,17 @@ class PostgresRelay implements OutboxRelay {
         link.work ??= this.#createWork(host, link.client);
         return await step(link.work);
       } catch (cause) {
-        if (cause instanceof OutboxRefusal) this.#standing.isRefused = true;
+        if (cause instanceof OutboxRefusal) this.#refuse(host);
         // PostgreSQL itself ends the transaction of a connection that is dropped.
         if (errorClassInRelay(cause) !== "unreachable") await link.client.query("rollback");
         throw cause;
       }
     });
+  }
+
+  #refuse({ cluster }: OutboxHost): void {
+    if (!this.#standing.isRefused) cluster?.onRefused();
+    this.#standing.isRefused = true;
   }
 
   #createWork(host: OutboxHost, client: Client): Work {
@@ -281,6 +284,8 @@ class PostgresRelay implements OutboxRelay {
 
   /** The first node by name relays. The others stand by, in case that it cannot. Resolves with the pause before the next look. */
   async #look(host: OutboxHost, reader: OutboxReader): Promise<number> {
+    if (host.cluster?.isFenced()) return standbyMs;
+
     const rank = host.nodes().filter((name) => name < host.nodeName).length;
     const outcome = rank === 0 ? await reader.relayNext() : await reader.relayOverdue();
 
