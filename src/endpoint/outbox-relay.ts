@@ -82,7 +82,10 @@ export interface OutboxStats {
 
 /** Broadcasts what transactions have written to the outbox of a database. All nodes of a cluster have one. */
 export interface OutboxRelay {
-  /** Called first, and changes nothing. Rejects with `store_unusable` if the outbox belongs to another cluster, or a needed link is in doubt. */
+  /**
+   * Called first, and changes nothing. Rejects with `store_unusable` if the outbox belongs to another cluster, or if the node `needsLink`
+   * and the database doesn't answer.
+   */
   open?(node: OutboxNode): Promise<OpenedOutbox>;
   /** Begins to relay. Rejects with `store_unusable` or `engine_not_installed`, but not if the database is down. */
   start(host: OutboxHost): Promise<void>;
