@@ -430,6 +430,9 @@ export class EndpointCore {
 
   /** Whether sessions may open. As in Phoenix, they also may during a drain, unless the closed clients return. */
   get acceptsClients(): boolean {
+    // Such a node's clients would miss the outbox's messages.
+    if (this.outbox?.isRefused) return false;
+
     return this.serving && !this.#isLeaving && this.#draining?.refusesClients !== true;
   }
 

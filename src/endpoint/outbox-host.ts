@@ -79,6 +79,9 @@ export function outboxHost(parts: HostParts): OutboxHost {
       return;
     }
 
+    // A fenced node has no clients in the topic, and copies that wait hold up all readers.
+    if (reach === "node" && history.isFenced) return;
+
     // The history and the engine take different ways to other nodes, so an event that is sent directly could overtake a kept one.
     const ordered = Broadcast.of(topic, event, payload);
     const confirmed = history.keeps(topic, event)

@@ -19,6 +19,7 @@ import { Relay } from "../../support/relay.js";
 import { readStored } from "../../support/releases/releases.js";
 import { releaseVariants } from "../../support/rounds.js";
 import { requireServer } from "../../support/servers.js";
+import { shakeHands } from "../../support/transports/handshake.js";
 import { until } from "../../support/wait.js";
 
 type Options = Partial<EndpointOptions>;
@@ -486,13 +487,15 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     expect((await start(url)).endpoint.ready).toBe(true);
   });
 
-  it("one that is refused later sends its clients away", async () => {
+  it("one that is refused later sends its clients away, and doesn't take them back", async () => {
     const { url } = await newDatabase();
-    const client = await openWire((await start(url)).port, "/socket/websocket?vsn=2.0.0");
+    const { port } = await start(url);
+    const client = await openWire(port, "/socket/websocket?vsn=2.0.0");
     onTestFinished(() => client.close());
 
     await start(url, { secretKeyBase: OLD.repeat(3) });
     expect((await until(() => client.closing, "the connection is closed")).code).toBe(1012);
+    expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0")).status).toBe(503);
   });
 
   it("one whose history is fenced leaves the messages to the others, even if it's first by name", async () => {
@@ -514,6 +517,20 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     // Only the first reader has statistics.
     expect([old.outbox.stats !== undefined, outbox.stats]).toEqual([true, undefined]);
     expect(errors).not.toContain("outbox not relayed");
+  });
+
+  it("one whose history is fenced doesn't let the copies of an unlinked reader pile up", async () => {
+    const database = await newDatabase();
+    const { url } = database;
+    // The older node looks so rarely that the unlinked one relays.
+    const older = await start(url, { outbox: postgres({ url, pollMs: 60_000 }) });
+    const nodes = [older, await start(url, { pubsub: local() })];
+    const sockets = { "/socket": app };
+    await startEndpoint({ sockets, outbox: postgres({ url }), store: postgresStore({ url }), logger: false });
+
+    // More than the copies that may wait for a reader.
+    await send(database, 1, 600);
+    await expectAll(nodes, 600);
   });
 
   it("aren't claimed by a secondary cluster, or released with another cluster's store", async () => {
