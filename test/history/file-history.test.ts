@@ -181,7 +181,7 @@ describe("the history in files", () => {
     await add("stays");
 
     for (const name of ["writeFileSync", "writeSync"] as const) {
-      const spy = vi.spyOn(fs, name).mockImplementation((file) => {
+      const spy = vi.spyOn(fs, name).mockImplementation((file: unknown) => {
         throw Object.assign(new Error(`ENOSPC: no space left on device, open '${file}'`), { code: "ENOSPC" });
       });
       onTestFinished(() => {

@@ -155,7 +155,9 @@ it("a limit hides what came before it, also after a restore that nobody has anno
 it("listen can be called again after the folder has refused the history", async () => {
   const folder = newFolder();
   const obstacle = `${folder}/history`;
-  const sockets = { "/socket": current.socket().channel("room:*", current.channel().history("a").join()) };
+  const sockets = {
+    "/socket": current.socket().channel("room:*", current.channel<{ a: object }>().history("a").join()),
+  };
   const endpoint = current.createEndpoint({ sockets, store: files(folder), logger: false });
   onTestFinished(() => endpoint.stop());
   const listen = () => endpoint.listen({ port: 0, host: "127.0.0.1" });
