@@ -120,7 +120,8 @@ describe("a deploy of two instances with Redis loses no message", () => {
 
 describe("a single instance without an engine serves its users, and ends before it is killed", () => {
   test.for(strictestPlatforms)("on $name", async (platform, { onTestFinished }) => {
-    const instance = await startInstance(releaseOn(platform, folder), onTestFinished);
+    const release = releaseOn(platform, folder, { SIMURGH_STORE: "memory" });
+    const instance = await startInstance(release, onTestFinished);
     const { port } = await emulatedRouter(platform)([instance.port], onTestFinished);
     await expectPage(port);
 
