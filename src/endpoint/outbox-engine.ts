@@ -1,5 +1,5 @@
 import type { PubSubAdapter, PubSubEvent, PubSubHost } from "../cluster/pubsub-adapter.js";
-import { plainMessageOf } from "../shared/errors.js";
+import { plainMessageOf, SimurghError } from "../shared/errors.js";
 
 /** After this time on a connection, a node has heard all others. */
 const HEARD_ALL_MS = 5_000;
@@ -11,6 +11,8 @@ const HEARD_ALL_MS = 5_000;
 export class OutboxEngine implements PubSubAdapter {
   /** Set it before `start`. */
   offered: PubSubAdapter | undefined = undefined;
+  /** Whether `start` rejects if the offered engine fails. The instances would miss each other's broadcasts until their next restart. */
+  isRequired = false;
   #current: PubSubAdapter;
   /** Undefined once the engine is chosen. */
   #earlyTopics: Set<string> | undefined = new Set();
@@ -41,8 +43,14 @@ export class OutboxEngine implements PubSubAdapter {
       await this.#current.start({ ...host, changed: (event) => this.#onChanged(host, event) });
       this.#listenForOthers(host);
     } catch (cause) {
+      const reason = plainMessageOf(cause);
+      if (this.isRequired) {
+        const message = `the outbox's database can't link this instance to the others: ${reason}. To stay unlinked, pass pubsub: local()`;
+        throw new SimurghError("store_unusable", message, { cause });
+      }
+
       // The messages of the outbox still reach each node, or a second node is refused.
-      host.logger.warn("the outbox's database doesn't link this node", { reason: plainMessageOf(cause) });
+      host.logger.warn("the outbox's database doesn't link this node", { reason });
       this.#current = local;
       await local.start(host);
     }

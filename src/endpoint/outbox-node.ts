@@ -54,7 +54,10 @@ export class NodeOutbox implements StoreUser {
     const needsLink = isProduction && this.#engine !== undefined;
     const opened = await this.#relay.open?.({ ...this.#node, isProduction, needsLink });
     this.#opened = opened && this.staysAlone ? { ...opened, link: undefined } : opened;
-    if (this.#engine !== undefined) this.#engine.offered = this.#opened?.link?.engine;
+    if (this.#engine === undefined) return;
+
+    this.#engine.offered = this.#opened?.link?.engine;
+    this.#engine.isRequired = needsLink;
   }
 
   async closeStore(): Promise<void> {

@@ -533,6 +533,19 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     await expectAll(nodes, 600);
   });
 
+  it("in production, one whose link fails doesn't start, unless it names the engine local", async () => {
+    const database = await newDatabase();
+    const url = await asFullRole(database, "single");
+    await database.client.query(`alter role ${new URL(url).username} connection limit 1`);
+    const sockets = { "/socket": socket() };
+    const startWith = (options: Options) =>
+      startEndpoint({ sockets, outbox: postgres({ url }), logger: false, ...options });
+    vi.stubEnv("NODE_ENV", "production");
+
+    await expect(startWith({})).rejects.toThrow(/store_unusable.*too many connections.*pubsub: local/);
+    expect((await startWith({ pubsub: local() })).endpoint.ready).toBe(true);
+  });
+
   it("aren't claimed by a secondary cluster, or released with another cluster's store", async () => {
     const { url } = await newDatabase();
     const options = {
