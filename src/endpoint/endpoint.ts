@@ -279,6 +279,8 @@ export class EndpointCore {
         outbox,
         isLinkedWorker: options.isLinkedWorker === true,
         onFenced: () => this.#moveClients("no common store"),
+        // The outbox's messages went to the other history meanwhile.
+        onUnfenced: () => outbox && pubsub.history?.tellGap(),
       });
     this.#historyNode = historyNode;
 
@@ -288,7 +290,9 @@ export class EndpointCore {
       const mayLook = store && claim && !this.#acceptsTokens && options.claimsStore !== false;
       const looks = mayLook && historyNode?.opensEarly !== true;
       const first = rooms ?? (looks ? claimLook(store, claim, context) : undefined);
-      return [outbox, first, historyNode].filter((user) => user !== undefined);
+      // The start waits for the link as for a store. It comes last, because a started engine can't be undone.
+      const link = outbox?.needsLink ? { openStore: () => pubsub.start(), async closeStore() {} } : undefined;
+      return [outbox, first, historyNode, link].filter((user) => user !== undefined);
     };
     const isStarting = () => this.#state === "starting";
     // Not the throttled logger, because each reason is logged once.
@@ -418,7 +422,7 @@ export class EndpointCore {
     return new LongPoll(mount, mount.longpoll, {
       router: this.#polls,
       signerFor,
-      isServing: () => this.serving,
+      isServing: () => this.serving && !this.outbox?.isRefused,
       acceptsClients: () => this.acceptsClients,
     });
   }
@@ -479,7 +483,8 @@ export class EndpointCore {
       // First, because nothing else can be undone.
       await this.#openStores();
     } catch (cause) {
-      if (this.#state === "starting") this.#state = "idle";
+      if (this.#state !== "starting") throw this.#wrongState("start");
+      this.#state = "idle";
       throw cause;
     }
     if (this.state !== "starting") throw this.#wrongState("start");
@@ -492,7 +497,7 @@ export class EndpointCore {
       }
 
       // All that follows uses the engine.
-      await this.pubsub.start(health);
+      if (!this.nodeOutbox?.needsLink) await this.pubsub.start(health);
       await this.#historyNode?.start(this.statuses);
       await this.rooms?.start();
       if (this.longPolls.length > 0) await this.#polls.start();

@@ -32,6 +32,7 @@ interface Context extends Omit<HistoryContext, "eventsOf" | "missed"> {
   readonly keeps: string;
   readonly isLinkedWorker: boolean;
   onFenced(): void;
+  onUnfenced(): void;
 }
 
 interface Opened extends HistoryPlace {

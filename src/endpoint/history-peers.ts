@@ -42,6 +42,7 @@ interface Context {
   readonly logger: Logger;
   readonly keeps: string;
   onFenced(): void;
+  onUnfenced(): void;
 }
 
 type Status = NonNullable<ReturnType<typeof readStatus>>;
@@ -70,6 +71,7 @@ export class HistoryPeers implements HistoryCluster {
       onUnfenced: () => {
         this.#wasFenced = false;
         logger.warn("no older node keeps the history elsewhere any more", { store: place.name });
+        context.onUnfenced();
       },
     });
 

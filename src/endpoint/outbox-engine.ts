@@ -1,5 +1,5 @@
 import type { PubSubAdapter, PubSubEvent, PubSubHost } from "../cluster/pubsub-adapter.js";
-import { plainMessageOf, SimurghError } from "../shared/errors.js";
+import { plainMessageOf, SimurghError, StoreUnreachableError } from "../shared/errors.js";
 
 /** After this time on a connection, a node has heard all others. */
 const HEARD_ALL_MS = 5_000;
@@ -44,14 +44,15 @@ export class OutboxEngine implements PubSubAdapter {
       this.#listenForOthers(host);
     } catch (cause) {
       const reason = plainMessageOf(cause);
+      this.#current = local;
       if (this.isRequired) {
         const message = `the outbox's database can't link this instance to the others: ${reason}. To stay unlinked, pass pubsub: local()`;
+        if (Object(cause).code === "engine_unreachable") throw new StoreUnreachableError(message, cause);
         throw new SimurghError("store_unusable", message, { cause });
       }
 
       // The messages of the outbox still reach each node, or a second node is refused.
       host.logger.warn("the outbox's database doesn't link this node", { reason });
-      this.#current = local;
       await local.start(host);
     }
 

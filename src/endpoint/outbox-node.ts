@@ -45,13 +45,18 @@ export class NodeOutbox implements StoreUser {
     return this.#engine && this.#opened?.link?.store;
   }
 
+  /** Whether the node can't start without the outbox's database as its engine. */
+  get needsLink(): boolean {
+    return this.#isProduction && this.#engine !== undefined;
+  }
+
   get #isProduction(): boolean {
     return !this.staysAlone && signOfProduction() !== undefined;
   }
 
   async openStore(): Promise<void> {
     const isProduction = this.#isProduction;
-    const needsLink = isProduction && this.#engine !== undefined;
+    const { needsLink } = this;
     const opened = await this.#relay.open?.({ ...this.#node, isProduction, needsLink });
     this.#opened = opened && this.staysAlone ? { ...opened, link: undefined } : opened;
     if (this.#engine === undefined) return;

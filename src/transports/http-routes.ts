@@ -97,8 +97,8 @@ export function decide(
       return (canUpgrade ? toldRefusal(decision, handshake) : undefined) ?? decision.answer;
     }
 
-    // The endpoint may have stopped while the application decided.
-    if (!core.serving) return NOT_SERVING;
+    // The endpoint may have stopped, or its outbox refused it, while the application decided.
+    if (!core.serving || core.outbox?.isRefused) return NOT_SERVING;
 
     const fault = faultOf(handshake);
     return fault === undefined ? decision : refuseHandshake(mount, fault);

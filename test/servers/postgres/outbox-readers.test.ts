@@ -498,6 +498,50 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
     expect((await shakeHands(port, "/socket/websocket?vsn=2.0.0")).status).toBe(503);
   });
 
+  it("one that is refused during a client's connect doesn't admit it", async () => {
+    const { url } = await newDatabase();
+    let admit: ((assigns: object) => void) | undefined;
+    const slow = socket({ connect: () => new Promise<object>((resolve) => (admit = resolve)) });
+    const { endpoint, port } = await startEndpoint({
+      sockets: { "/socket": slow },
+      outbox: postgres({ url }),
+      logger: false,
+    });
+    const handshake = shakeHands(port, "/socket/websocket?vsn=2.0.0");
+    await until(() => admit, "connect runs");
+
+    await start(url, { secretKeyBase: OLD.repeat(3) });
+    await until(() => !endpoint.ready, "it's refused");
+    admit?.({});
+    expect((await handshake).status).toBe(503);
+  });
+
+  it.each([
+    ["the older node", false],
+    ["an unlinked one", true],
+  ])("one whose history was fenced tells of the gap, if %s has relayed", async (_name, hasThird) => {
+    const database = await newDatabase();
+    const { url } = database;
+    const [olderMesh, newerMesh] = [newMesh(), newMesh()];
+    const outbox = postgres({ url, pollMs: hasThird ? 60_000 : 20 });
+    const older = await start(url, { pubsub: olderMesh, outbox });
+    const newer = await start(url, { pubsub: newerMesh });
+    const witness = hasThird ? await start(url, { pubsub: newMesh() }) : older;
+    await send(database, 1);
+    await expectAll([newer], 1);
+    const { position } = await newer.endpoint.history("room:1");
+
+    newerMesh.connect(`127.0.0.1:${olderMesh.address?.port}`);
+    await until(() => !newer.endpoint.ready, "the newer node is fenced");
+    await send(database, 2);
+    await expectAll([witness], 2);
+    await until(() => newer.received.plain.includes(2), "the fenced node has passed the message");
+    await older.endpoint.stop();
+    await until(() => newer.endpoint.ready, "the fence is lifted");
+
+    expect(await newer.endpoint.history("room:1", position)).toMatchObject({ recovered: false });
+  });
+
   it("one whose history is fenced leaves the messages to the others, even if it's first by name", async () => {
     const database = await newDatabase();
     const old = await start(database.url, { name: "z" });
@@ -544,6 +588,32 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the readers of an outbo
 
     await expect(startWith({})).rejects.toThrow(/store_unusable.*too many connections.*pubsub: local/);
     expect((await startWith({ pubsub: local() })).endpoint.ready).toBe(true);
+  });
+
+  it.each([
+    ["without history", socket(), 1],
+    ["with history", app, 2],
+  ])("in production, one %s can listen again after its link has failed", async (_name, app, limit) => {
+    const database = await newDatabase();
+    const url = await asFullRole(database, "limited");
+    const allow = (count: number) =>
+      database.client.query(`alter role ${new URL(url).username} connection limit ${count}`);
+    vi.stubEnv("NODE_ENV", "production");
+    const endpoint = createEndpoint({
+      sockets: { "/socket": app },
+      outbox: postgres({ url }),
+      logger: false,
+    });
+    onTestFinished(() => endpoint.stop());
+    const listen = () => endpoint.listen({ host: "127.0.0.1", port: 0 });
+
+    await allow(limit);
+    await expect(listen()).rejects.toThrow(/can't link this instance/);
+    await allow(-1);
+    await listen();
+
+    await startEndpoint({ sockets: { "/socket": app }, outbox: postgres({ url }), logger: false });
+    await until(() => endpoint.nodes().length === 1, "another instance is linked");
   });
 
   it("aren't claimed by a secondary cluster, or released with another cluster's store", async () => {
