@@ -2,7 +2,7 @@ import type { Resumed } from "./log/replay.js";
 
 /** A broadcast of a topic with history. */
 export interface KeptMessage {
-  /** The id of the push. A push that is retried with the same id is broadcast once. */
+  /** The id of the push. A push that is retried with the same id is broadcast once. A store MUST return the id as it was given. */
   readonly id: string;
   readonly data: Uint8Array;
 }

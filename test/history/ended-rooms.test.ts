@@ -1,7 +1,7 @@
 /** Who reads the messages of a room that has ended. */
 
 import { channel, type EndpointOptions } from "simurgh";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
@@ -48,9 +48,16 @@ async function read(node: RoomNode, since = "-50") {
   return { texts: client.payloads("said").map(({ text }) => text), notice: client.payloads("history")[0] };
 }
 
+/** A fault of the first node then doesn't hold up the room. */
+async function withOwnerSecond(node: RoomNode): Promise<[RoomNode, RoomNode, RoomNode]> {
+  const [owner, first, third] = await cluster().ownerAndOthers(() => call(node, "say", "old: first"));
+  return [first, owner, third];
+}
+
 /** Three nodes, and a room with two messages. A subscriber keeps the last node's copy open. */
-async function startVisit() {
-  const nodes = await cluster().startThree(visit, options);
+async function startVisit(given = options, sparesOwner = false) {
+  const started = await cluster().startThree(visit, given);
+  const nodes = sparesOwner ? await withOwnerSecond(started[0]) : started;
   nodes[2].endpoint.subscribe("room:1", () => {});
   const client = await nodes[0].join("room:1", "Last", { since: "" });
   const start = client.position;
@@ -143,6 +150,167 @@ describe.each([
     thought.resolve();
     await pass(1_500);
     expect((await read(nodes[2], "-2")).texts).toEqual(late);
+  });
+});
+
+describe("a message of the ended room that lands after the next room has begun", () => {
+  type Delay = (visit: Visit) => Promise<() => unknown>;
+  const late = { text: "old: late" };
+
+  /** Each starts a message on the first node, and resolves with what lets it land. */
+  const delays: Record<string, Delay> = {
+    "on its way to the store": async ({ nodes, client }) => {
+      const release = nodes[0].holdAppends();
+      void client.push("chat", late, "once:2");
+      await pass(5);
+      return release;
+    },
+    "on its way to the store, from a client that has left": async (visit) => {
+      const release = await delays["on its way to the store"]?.(visit);
+      visit.client.session.onClose();
+      return release ?? expect.fail();
+    },
+    "from a node that hasn't heard of the end": async ({ nodes, client }) => {
+      Object.assign(nodes[0], { missesMessages: true, storeAccess: "fails" });
+      return () => void client.push("chat", late, "once:2");
+    },
+    "from a node that was frozen": async ({ nodes, client }) => {
+      const thaw = nodes[0].freeze();
+      return () => {
+        void client.push("chat", late, "once:2");
+        thaw();
+      };
+    },
+  };
+
+  async function land(delay: Delay, given = options) {
+    const visit = await startVisit(given, true);
+    const [, second, third] = visit.nodes;
+    const release = await delay(visit);
+
+    await call(second, "end");
+    const next = await third.join("room:1", "Next", { since: "-50" });
+    release();
+    await pass(1_500);
+
+    const { messages } = await settled(second.endpoint.history("room:1", "-50"));
+    expect(messages.map(({ payload }) => payload)).toContainEqual(late);
+    return { second, third, next };
+  }
+
+  describe.each(Object.entries(delays))("%s", (_name, delay) => {
+    it("reaches neither its clients, nor later ones, nor the API's users", async () => {
+      const { second, next } = await land(delay);
+      await next.ask("chat", { text: "new" }, "once:1");
+      const { history = expect.fail() } = second.core.pubsub;
+
+      expect(next.payloads("said")).toEqual([{ text: "new" }]);
+      expect((await settled(history.read("room:1", "-50", { limit: undefined }))).messages).toHaveLength(1);
+      expect(await read(second)).toEqual({ texts: ["new"], notice: { recovered: true, count: 1 } });
+    });
+
+    it("stays hidden while newer messages push the boundaries out", async () => {
+      const { second, next } = await land(delay, { history: { ttlMs: 3_600_000, messages: 8 } });
+
+      for (let count = 0; count < 8; count++) {
+        await next.ask("chat", { text: "new" }, `once:${count}`);
+        const reader = await second.join("room:1", "Later", { since: "-50" });
+        expect(reader.payloads("said")).not.toContainEqual(late);
+        reader.session.onClose();
+        await pass(5);
+      }
+    });
+  });
+});
+
+describe.each([
+  ["gets no notices", { missesMessages: true }],
+  ["gets no notices, and can't read the room", { missesMessages: true, storeAccess: "fails" }],
+])("a client of the ended room, on a node that %s", (_name, fault) => {
+  it("gets nothing of the next room, and is told of the end", async () => {
+    const { nodes, client } = await startVisit(options, true);
+    Object.assign(nodes[0], fault);
+
+    await call(nodes[1], "end");
+    const next = await nodes[2].join("room:1", "Next", { since: "-50" });
+    await next.ask("chat", { text: "new: from a handler" }, "once:1");
+    await next.ask("say", { text: "new: from an action" });
+    await settled(nodes[1].core.broadcast("room:1", "said", { text: "new: from the server" }));
+    await pass(7_000);
+
+    expect(JSON.stringify(client.payloads("said"))).not.toContain("new");
+    expect(client.payloads("phx_close")).toEqual([{ room: "ended" }]);
+  });
+});
+
+describe("after newer messages have pushed the boundaries out, the next room's clients get nothing", () => {
+  const few = { history: { messages: 4 } };
+
+  async function fillNextRoom(node: RoomNode) {
+    await call(node, "end");
+    const next = await node.join("room:1", "Next", { since: "" });
+    for (let count = 0; count < 50; count++) await call(node, "say", "new");
+    return next;
+  }
+
+  it("of a message on its way, on a node that was there", async () => {
+    const { nodes, client } = await startVisit(few, true);
+    const release = nodes[0].holdAppends();
+    void client.push("chat", { text: "old: late" }, "once:2");
+    await pass(5);
+    const next = await fillNextRoom(nodes[1]);
+
+    release();
+    await pass(1_500);
+    expect(JSON.stringify(await settled(nodes[1].endpoint.history("room:1")))).toContain("old: late");
+    expect(JSON.stringify(next.payloads("said"))).not.toContain("old");
+  });
+
+  it("of a node that thaws, on a node that has come since", async () => {
+    const { nodes, client } = await startVisit(few, true);
+    const thaw = nodes[0].freeze();
+    await fillNextRoom(nodes[1]);
+    const later = await (await cluster().start(visit, few)).join("room:1", "Later", { since: "" });
+
+    // The frozen node's timers have kept running here, so its clock has to jump.
+    const now = performance.now.bind(performance);
+    const jumped = vi.spyOn(performance, "now").mockImplementation(() => now() + 5_000);
+    onTestFinished(() => jumped.mockRestore());
+    void client.push("chat", { text: "old: late" }, "once:2");
+    thaw();
+    await pass(1_500);
+    expect(JSON.stringify(await settled(nodes[1].endpoint.history("room:1")))).toContain("old: late");
+    expect(later.payloads("said")).toEqual([]);
+  });
+});
+
+describe("a room whose end the store has lost", () => {
+  it("still delivers and replays its channels' messages", async () => {
+    const { nodes, client } = await startVisit();
+    const store = await cluster().open();
+    const { record = expect.fail() } = await store.read("room:1");
+    const entry = (await store.log("room:1", 0)).at(-1) ?? expect.fail();
+    await client.ask("end");
+    await pass(100);
+
+    await cluster().loseRoom("room:1");
+    const { tag, version } = JSON.parse(record);
+    await store.write({
+      room: "room:1",
+      expectedTag: undefined,
+      tag,
+      version,
+      record,
+      entry,
+      dueAtMs: undefined,
+    });
+    cluster().storeEpoch = "restored";
+    await pass(3_000);
+
+    const again = await nodes[1].join("room:1", "Last", { since: "" });
+    await again.ask("chat", { text: "again" }, "once:2");
+    expect(again.payloads("said")).toEqual([{ text: "again" }]);
+    expect((await read(nodes[2])).texts).toEqual(["again"]);
   });
 });
 

@@ -1,4 +1,5 @@
 import type { Position } from "../position.js";
+import { withoutRoom } from "../room-label.js";
 import { entryBytes, payloadOverheadBytes } from "./memory-cost.js";
 
 /** One message of a log. Its offset follows from its place. */
@@ -48,7 +49,7 @@ export class MessageLog {
 
   /** Whether the message of this push is in the log. */
   has(id: string): boolean {
-    return this.#ids.has(id);
+    return this.#ids.has(withoutRoom(id));
   }
 
   /** Whether this log is equal to the one that the position is from, up to the position. */
@@ -82,7 +83,7 @@ export class MessageLog {
   append(entry: Entry): void {
     this.last = { epoch: entry.epoch, offset: this.last.offset + 1 };
     this.#entries.set(this.last.offset, entry);
-    this.#ids.add(entry.id);
+    this.#ids.add(withoutRoom(entry.id));
 
     this.#usage.bytes += entryBytes;
     if (entry.data === undefined) this.dropPayloads(this.last.offset);
@@ -110,7 +111,7 @@ export class MessageLog {
       if (entry === undefined) return;
 
       this.#entries.delete(first);
-      this.#ids.delete(entry.id);
+      this.#ids.delete(withoutRoom(entry.id));
       this.#usage.bytes -= entryBytes;
       this.base = { epoch: entry.epoch, offset: first };
     }

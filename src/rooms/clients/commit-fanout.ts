@@ -1,6 +1,6 @@
 import { Broadcast } from "../../channels/delivery/broadcast.js";
 import { placeOf } from "../commit/history-id.js";
-import { isLastRecord } from "../instances.js";
+import { instanceIdOf, isLastRecord } from "../instances.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import type { Clients } from "./clients.js";
@@ -50,6 +50,11 @@ export class CommitFanout implements Audience {
     return this.#clients.isFollowed;
   }
 
+  get instance(): string | undefined {
+    const { record, isFollowed } = this.#clients;
+    return isFollowed && record?.status === "open" ? instanceIdOf(record.epoch) : undefined;
+  }
+
   deliver(advance: Advance, reply: () => void): void {
     const { record, hasGap, diff } = advance;
     const steps = hasGap ? this.#gapSteps(advance) : this.#broadcastSteps(advance);
@@ -73,6 +78,10 @@ export class CommitFanout implements Audience {
 
     this.#reportGap("the history has forgotten a broadcast of the room, and has delivered it again");
     this.#showState(record, undefined);
+  }
+
+  missedEnd(): void {
+    this.#showEnd(undefined);
   }
 
   close(): void {

@@ -46,8 +46,8 @@ export class HistorySender {
   }
 
   /** Call it before the record of an ended room is removed. Rejects if the history fails. */
-  async closeRoom({ endTag }: RoomHead): Promise<void> {
-    if (endTag !== undefined) await this.#keep(boundaryOf("next", endTag));
+  async closeRoom({ ending }: RoomHead): Promise<void> {
+    if (ending !== undefined) await this.#keep(boundaryOf("next", ending));
   }
 
   async #catchUp(outbox: readonly HistoryBroadcast[]): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { roomEndedBy } from "../../history/boundaries.js";
 import type { DeliveryGate } from "../../history/node-history.js";
 import type { Cancel, Clock } from "../../shared/clock.js";
 import { Fifo } from "../../shared/fifo.js";
@@ -14,6 +15,10 @@ export interface Audience {
   readonly hasClients: boolean;
   /** Also true while a client is joining. */
   readonly isFollowed: boolean;
+  /** The room that the clients are in. */
+  readonly instance: string | undefined;
+  /** The history says that this room has ended, but its last commit hasn't come. The clients MUST leave at once. */
+  missedEnd(): void;
   /** The history had not delivered a broadcast when its place came. It may come later, or have come before. */
   misordered(): void;
   /** A broadcast was delivered after a later one, or for the second time. */
@@ -42,7 +47,8 @@ interface HistoryDelivery {
  *
  * Without history, each batch is sent at once. Broadcasts with history take another way to this node, because only the history can give
  * them their positions. The two streams are merged here: a batch waits for its broadcasts from the history, and such a broadcast waits
- * for its batch. A batch is sent as a whole, so that no client joins between a broadcast and its state.
+ * for its batch. A batch is sent as a whole, so that no client joins between a broadcast and its state. A boundary waits until the clients
+ * of its room have left, so that they get nothing of the next one.
  */
 export class Output implements DeliveryGate {
   readonly #clock: Clock;
@@ -63,6 +69,10 @@ export class Output implements DeliveryGate {
 
   get isEmpty(): boolean {
     return this.#batches.length === 0 && this.#deliveries.length === 0;
+  }
+
+  get instance(): string | undefined {
+    return this.#audience.instance;
   }
 
   /** `version` is that of the room after these steps. */
@@ -120,6 +130,7 @@ export class Output implements DeliveryGate {
     const delivery = this.#deliveries.peek();
     if (delivery !== undefined && (mustNotWait || !this.#awaitsBatch(delivery))) {
       this.#deliveries.shift();
+      if (this.#endsRoomOfClients(delivery)) this.#audience.missedEnd();
       delivery.deliver();
       return true;
     }
@@ -136,8 +147,15 @@ export class Output implements DeliveryGate {
     return this.#arrived !== undefined && comparePlaces(place, this.#arrived) <= 0;
   }
 
-  #awaitsBatch({ place }: HistoryDelivery): boolean {
-    return place !== undefined && place.version > this.#sentVersion && this.#audience.isFollowed;
+  #awaitsBatch(delivery: HistoryDelivery): boolean {
+    const { place } = delivery;
+    if (place === undefined) return this.#endsRoomOfClients(delivery);
+    return place.version > this.#sentVersion && this.#audience.isFollowed;
+  }
+
+  #endsRoomOfClients({ id }: HistoryDelivery): boolean {
+    const ended = roomEndedBy(id);
+    return ended !== undefined && ended === this.instance;
   }
 
   #sendBatch({ steps, version }: Batch): void {

@@ -27,10 +27,6 @@ export function comparePlaces(a: Place, b: Place): number {
   return a.version - b.version || a.index - b.index;
 }
 
-/**
- * A room's end has two boundaries. The second one comes when the next room begins, or when the ended one is removed. It hides what
- * handlers and final tasks have broadcast after the end.
- */
-export function boundaryOf(which: "end" | "next", endTag: string): HistoryBroadcast {
-  return { event: BOUNDARY_EVENT, payload: {}, historyId: boundaryId(`${which}#${endTag}`) };
+export function boundaryOf(kind: "end" | "next", ending: string): HistoryBroadcast {
+  return { event: BOUNDARY_EVENT, payload: {}, historyId: boundaryId(kind, ending) };
 }

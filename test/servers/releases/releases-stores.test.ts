@@ -133,6 +133,25 @@ describe("nodes of the last release and this one", () => {
       expect(await newer.room.state()).toEqual({ texts: pushed });
     });
 
+    it.skipIf(isMissing)(`store a room's push once if each gets a copy, in ${setup}`, async () => {
+      const { older, startNewer } = await startOlder(withHistory(lasting), engine);
+      const newer = await startNewer();
+      const rounds = { "older first": [older, newer], "newer first": [newer, older] };
+
+      for (const [text, nodes] of Object.entries(rounds)) {
+        for (const { port } of nodes) {
+          const ann = await joinAsAnn(port, topic);
+          expect(await ann.push(text.slice(0, 5), "say", { text })).toMatchObject({ status: "ok" });
+          ann.close();
+        }
+      }
+
+      for (const { endpoint } of [older, newer]) {
+        const { messages } = await endpoint.history(topic, "-20");
+        expect(messages.map(({ payload }) => Object(payload).text)).toEqual(Object.keys(rounds));
+      }
+    });
+
     it.skipIf(isMissing)(`share rooms and history in ${setup}`, async () => {
       const { older, startNewer } = await startOlder(withHistory(lasting), engine);
       const newer = await startNewer();

@@ -1,5 +1,6 @@
 import { gapIdPrefix, isTombstone } from "../../../src/history/log/gaps.js";
 import type { Position } from "../../../src/history/position.js";
+import { withoutRoom } from "../../../src/history/room-label.js";
 import type { Appended, HistoryDatabase } from "../../../src/history/stored/history-database.js";
 import { PolledHistory } from "../../../src/history/stored/polled-history.js";
 import type { StreamEntry, StreamPage } from "../../../src/history/stored/stream-link.js";
@@ -7,7 +8,7 @@ import { idsPerMessage } from "../../../src/options/history-limits.js";
 import type { StoreHistoryHost } from "../../../src/rooms/store.js";
 
 /** Carries a request to the database, and its answer back. */
-export type Carry = <Result>(run: () => Result) => Promise<Result>;
+export type Carry = <Result>(run: () => Result, isAppend?: boolean) => Promise<Result>;
 
 /** The least that a database does for the history, in memory and without expiry. */
 export class ModelDatabase {
@@ -16,11 +17,12 @@ export class ModelDatabase {
   isDown = false;
 
   historyFor(host: StoreHistoryHost, carryRequest: Carry): PolledHistory {
-    const carry: Carry = (run) => (this.isDown ? Promise.reject(new Error("down")) : carryRequest(run));
+    const carry: Carry = (run, isAppend) =>
+      this.isDown ? Promise.reject(new Error("down")) : carryRequest(run, isAppend);
     const database: HistoryDatabase = {
       positionsMax: 1_000,
       append: (stream, id, data) =>
-        carry(() => this.append(stream, id, data, host.limits.messages * idsPerMessage)),
+        carry(() => this.append(stream, id, data, host.limits.messages * idsPerMessage), true),
       read: (stream, after) => carry(() => this.read(stream, after, host.limits.messages)),
       lastPositions: (streams) => carry(() => streams.map((stream) => this.last(stream))),
       close() {},
@@ -35,7 +37,8 @@ export class ModelDatabase {
   append(stream: string, id: string, data: Uint8Array, idsMax = Infinity): Appended {
     const entries = this.#streams.get(stream) ?? [];
     const last = this.last(stream);
-    if (entries.slice(-idsMax).some((entry) => entry.id === id)) return { position: last, entry: undefined };
+    if (entries.slice(-idsMax).some((entry) => withoutRoom(entry.id) === withoutRoom(id)))
+      return { position: last, entry: undefined };
 
     const at = { epoch: `e${this.#crashes}`, offset: last.offset + 1 };
     const entry = { before: last.epoch, at, id, data };

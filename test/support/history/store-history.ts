@@ -122,6 +122,27 @@ export async function pushThrough(store: simurgh.Store, fault: () => Promise<voi
   for (const { received } of clients) expect(received).toEqual(clients[0]?.received);
 }
 
+/** Each retry has another label than its first copy: on the same node, in the same turn, and on another node. */
+export async function expectLabels(store: simurgh.Store): Promise<void> {
+  const ignoring = { deliver() {}, missed() {} };
+  const histories = await historiesOf(() => store, false)([ignoring, ignoring, ignoring]);
+  onTestFinished(async () => void (await Promise.all(histories.map((history) => history.stop()))));
+  const [first = expect.fail(), second = expect.fail(), reader = expect.fail()] = histories;
+  const append = (history: simurgh.HistoryStore, id: string) =>
+    history.append("room:1", { id, data: Buffer.from("data") });
+
+  await Promise.all([append(first, "a/0!of:x-1"), append(first, "a/0!of:ended"), append(first, "b/0")]);
+  expect(await append(first, "a/0")).toBe(false);
+  expect(await append(second, "a/0!of:y-1")).toBe(false);
+  expect(await append(second, "b/0!of:x-1")).toBe(false);
+  await append(second, "c/0!of:x-1");
+
+  reader.open("room:1");
+  await reader.resume("room:1");
+  const { messages } = reader.replay("room:1", "-9");
+  expect(messages.map(({ id }) => id)).toEqual(["a/0!of:x-1", "b/0", "c/0!of:x-1"]);
+}
+
 /** The tests that the history of each store passes. Call it within `describe`. */
 export function testStoreHistory(server: HistoryServer): void {
   const newStore = () => server.createStore(newPrefix());
@@ -156,6 +177,8 @@ export function testStoreHistory(server: HistoryServer): void {
     await until(() => received.length >= ids.length, "all messages arrive");
     expect(received).toEqual(ids);
   });
+
+  it("keeps the label of an id, and ignores it when it deduplicates", () => expectLabels(newStore()));
 
   it("gives a new node the latest messages of a long history, and knows earlier ids", async () => {
     const store = newStore();

@@ -53,6 +53,7 @@ export function storedApp(
     .state(() => ({ texts: [] as string[] }), { version: 2, migrate: () => ({ texts: ["migrated"] }) })
     .join(() => {})
     .action("write", text, (room, { text }) => ({ count: room.state.texts.push(text) }))
+    .on("say", text, (ch, payload) => ch.broadcast("noted", payload))
     .action("refuse", (room) => error({ count: room.state.texts.length }))
     .action("announce", text, (room, { text }) => room.broadcast("noted", { text }))
     .action("schedule", z.object({ delayMs: z.number(), key: z.string() }), (room, { delayMs, key }) =>

@@ -112,6 +112,7 @@ export class RoomNode {
   history: HistoryStore | undefined;
   readonly #cluster: RoomCluster;
   #thawed: Promise<void> | undefined;
+  #appendsReleased: Promise<void> | undefined;
 
   constructor(cluster: RoomCluster, name: string, room: AnyChannel, options: Partial<EndpointOptions>) {
     this.#cluster = cluster;
@@ -131,7 +132,9 @@ export class RoomNode {
       name: cluster.storeName,
       rooms: async (host) => this.#faulty(await cluster.store.rooms(host)),
       history: async (host) => {
-        this.history = cluster.historyDatabase.historyFor(host, (run) => this.#askHistory(run));
+        this.history = cluster.historyDatabase.historyFor(host, (run, isAppend) =>
+          this.#askHistory(run, isAppend),
+        );
         return this.history;
       },
     } satisfies Store;
@@ -161,6 +164,15 @@ export class RoomNode {
       this.#thawed = undefined;
       thaw();
     };
+  }
+
+  /** The node's messages wait on their way to the history, until the returned function is called. */
+  holdAppends(): () => void {
+    let release = () => {};
+    this.#appendsReleased = new Promise((resolve) => {
+      release = resolve;
+    });
+    return release;
   }
 
   async join(topic: string, name = "Ada", params: object = {}): Promise<RoomClient> {
@@ -202,8 +214,9 @@ export class RoomNode {
     if (to.side === this.side) arrive();
   }
 
-  async #askHistory<Result>(run: () => Result): Promise<Result> {
+  async #askHistory<Result>(run: () => Result, isAppend = false): Promise<Result> {
     await this.#travel();
+    if (isAppend && this.#appendsReleased !== undefined) await this.#appendsReleased;
     if (this.lacksHistory) await never;
 
     const result = run();

@@ -3,6 +3,7 @@ import { uptime } from "node:os";
 import { join } from "node:path";
 import { createTombstone, isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
+import { withoutRoom } from "../../../history/room-label.js";
 import type { Appended, HistoryDatabase } from "../../../history/stored/history-database.js";
 import type { StreamPage } from "../../../history/stored/stream-link.js";
 import type { StoreHistoryHost } from "../../../rooms/store.js";
@@ -125,7 +126,8 @@ export class FileLog implements HistoryDatabase {
 
     const news = new Map<string, NewMessage>();
     for (const message of messages) {
-      if (!news.has(message.id) && !file.has(descriptor, message.id)) news.set(message.id, message);
+      const id = withoutRoom(message.id);
+      if (!news.has(id) && !file.has(descriptor, id)) news.set(id, message);
     }
 
     const stored = [...news.values()].map(({ id, data }) => [id, data.toString("base64")] as const);
@@ -133,7 +135,7 @@ export class FileLog implements HistoryDatabase {
 
     let position = before;
     return messages.map((message) => {
-      if (news.get(message.id) !== message) return { position, entry: undefined };
+      if (news.get(withoutRoom(message.id)) !== message) return { position, entry: undefined };
 
       const { epoch } = position;
       position = { epoch: file.last.epoch, offset: position.offset + 1 };

@@ -1,6 +1,7 @@
 import { fstatSync, readSync, writeSync } from "node:fs";
 import { tombstoneIdPrefix } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
+import { withoutRoom } from "../../../history/room-label.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { textHash } from "../../../shared/text-hash.js";
 import { type Batch, decodeLines, encodeLine, FORMAT, type Line, type Seal } from "./lines.js";
@@ -11,7 +12,7 @@ const INDEX_BYTES = { file: 1_000, message: 24 };
 
 /** Fits V8's small integers, which arrays hold and search without objects. */
 function hashOf(id: string): number {
-  return textHash(id) >> 2;
+  return textHash(withoutRoom(id)) >> 2;
 }
 
 function readBytes(descriptor: number, start: number, end: number): Buffer {
@@ -83,7 +84,7 @@ export class TopicFile {
 
     for (let index = this.#hashes.indexOf(hash); index >= 0; index = this.#hashes.indexOf(hash, index + 1)) {
       const [batch] = this.batches(descriptor, index, index + 1);
-      if (batch?.messages.some(([storedId]) => storedId === id)) return true;
+      if (batch?.messages.some(([storedId]) => withoutRoom(storedId) === withoutRoom(id))) return true;
     }
     return false;
   }

@@ -1,5 +1,6 @@
 import { isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
+import { roomOf, withoutRoom, withRoom } from "../../../history/room-label.js";
 import type { StreamEntry } from "../../../history/stored/stream-link.js";
 import type { HeadAndBody } from "./head-and-body.js";
 import type { StreamMessage } from "./stream.js";
@@ -9,8 +10,8 @@ export interface NewMessage {
   readonly data: Buffer;
 }
 
-/** The id and the length of each message whose data follows a head. */
-export type MessageList = readonly (readonly [id: string, bytes: number])[];
+/** Each message whose data follows a head. The label of its id stands apart, because writers compare ids without it. */
+export type MessageList = readonly (readonly [id: string, bytes: number, room?: string])[];
 
 /** Describes a batch of messages of one topic. Their data follows it. */
 export interface BatchHead {
@@ -40,16 +41,19 @@ export type Batch = StreamMessage<BatchHead>;
 const LENGTH_AND_PUNCTUATION_BYTES = 16;
 
 export function listOf(messages: readonly NewMessage[]): MessageList {
-  return messages.map(({ id, data }) => [id, data.length]);
+  return messages.map(({ id, data }) => {
+    const room = roomOf(id);
+    return room === undefined ? [id, data.length] : [withoutRoom(id), data.length, room];
+  });
 }
 
 /** Copies the data, because the body can be part of a large buffer. */
 export function messagesOf(list: MessageList, body: Buffer): NewMessage[] {
   let end = 0;
 
-  return list.map(([id, bytes]) => {
+  return list.map(([id, bytes, room]) => {
     end += bytes;
-    return { id, data: Buffer.from(body.subarray(end - bytes, end)) };
+    return { id: withRoom(id, room), data: Buffer.from(body.subarray(end - bytes, end)) };
   });
 }
 

@@ -1,4 +1,5 @@
 import assert from "node:assert";
+import { withoutRoom } from "../../../history/room-label.js";
 import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
 import { Fifo } from "../../../shared/fifo.js";
 import { type BatchHead, fitting, listOf, type NewMessage } from "./batch.js";
@@ -46,7 +47,8 @@ export class TopicTail {
   unknownOf(messages: readonly NewMessage[]): NewMessage[] {
     const seen = new Set<string>();
 
-    return messages.filter(({ id }) => {
+    return messages.filter((message) => {
+      const id = withoutRoom(message.id);
       const isKnown = this.#ids.has(id) || seen.has(id);
       seen.add(id);
       return !isKnown;

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { isTombstone } from "../../../history/log/gaps.js";
 import type { Position } from "../../../history/position.js";
+import { withoutRoom } from "../../../history/room-label.js";
 import type { Appended, HistoryDatabase } from "../../../history/stored/history-database.js";
 import { positionMs, type StreamEntry, type StreamPage } from "../../../history/stored/stream-link.js";
 import { type HistoryLimits, idsPerMessage } from "../../../options/history-limits.js";
@@ -50,7 +51,7 @@ interface ReadRow {
 
 /** Ids can be longer than an index allows. */
 function hashOf(id: string): Buffer {
-  return createHash("sha256").update(id).digest().subarray(0, 16);
+  return createHash("sha256").update(withoutRoom(id)).digest().subarray(0, 16);
 }
 
 function entryOf({ before, epoch, number, id_json, data }: ReadRow): StreamEntry {

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { gapIdPrefix, tombstoneIdPrefix } from "../../../history/log/gaps.js";
+import { withoutRoom } from "../../../history/room-label.js";
 import {
   type Confirmation,
   decodeEntry,
@@ -23,7 +24,7 @@ const pageMessages = 2_000;
  */
 const source = `
 local log, last, ids, eraKey = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local newEpoch, after, ttlMs, messagesMax, bytesMax, positionMs, idsMax, id, data = unpack(ARGV)
+local newEpoch, after, ttlMs, messagesMax, bytesMax, positionMs, idsMax, id, labelledId, data = unpack(ARGV)
 
 -- Reading also works while Redis refuses to write.
 local write = id and redis.call or redis.pcall
@@ -85,7 +86,7 @@ local isErasure = data == '' and string.find(id, '${tombstoneIdPrefix}', 1, true
 if isErasure and not redis.call('ZSCORE', ids, id) then redis.call('DEL', log) end
 
 local isNew = id and rememberId()
-if isNew then append(id, data) end
+if isNew then append(labelledId, data) end
 
 removeOldEntries()
 write('PEXPIRE', last, positionMs)
@@ -146,7 +147,7 @@ export class StreamScript {
 
   /** Appends a message, unless the stream has its id. */
   async append(link: RedisLink, stream: string, id: string, data: Buffer): Promise<Confirmation> {
-    const { last, isNew } = await this.#run(link, stream, 0, [id, data]);
+    const { last, isNew } = await this.#run(link, stream, 0, [withoutRoom(id), id, data]);
     return { position: last, isNew };
   }
 
@@ -171,7 +172,7 @@ export class StreamScript {
     link: RedisLink,
     stream: string,
     after: number,
-    message: readonly [] | readonly [id: string, data: Buffer] = [],
+    message: readonly [] | readonly [id: string, labelledId: string, data: Buffer] = [],
   ): Promise<StreamPage & Pick<Confirmation, "isNew">> {
     const { serverEpochKey, createEpoch } = this.#settings;
     // No name has a dot, so these keys belong to one topic.
