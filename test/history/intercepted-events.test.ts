@@ -59,6 +59,7 @@ describe.each(Object.entries(kinds))("%s", (_name, { intercept, isBinary = false
     const { say, join, finish } = await open();
     const sidebar = await join();
     for (const n of [1, 2]) await say(n);
+    await until(() => sidebar.length === 2 * count, "the sidebar has both");
 
     const chat = await join({ since: "-50" });
     await say(3);
