@@ -24,8 +24,17 @@ export function boundaryId(kind: BoundaryKind, ending: string): string {
   return `${kind}#${ending}${SUFFIX}`;
 }
 
+export function instanceOf(ending: string): string | undefined {
+  return ending.split("#")[0];
+}
+
 export function isBoundary(id: string): boolean {
   return id.endsWith(SUFFIX);
+}
+
+/** False for `late`, which a node also appends if it mistakes a restored room for an ended one. */
+export function isBetweenRooms(id: string): boolean {
+  return isBoundary(id) && !id.startsWith("late#");
 }
 
 /** The instance that a boundary names. Undefined for any other message. */
@@ -35,7 +44,7 @@ export function roomEndedBy(id: string): string | undefined {
 
 /** What follows the last boundary. A client that has missed a message before it has not recovered. */
 export function afterBoundary(resumed: Resumed, isKept: (message: { id: string }) => boolean): Resumed {
-  const index = resumed.messages.findLastIndex(({ id }) => isBoundary(id) && !id.startsWith("late#"));
+  const index = resumed.messages.findLastIndex(({ id }) => isBetweenRooms(id));
   const boundary = resumed.messages[index];
   if (boundary === undefined) return resumed;
 

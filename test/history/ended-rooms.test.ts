@@ -3,7 +3,14 @@
 import { channel, type EndpointOptions } from "simurgh";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
-import { pass, passInLeaps, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import {
+  delay,
+  pass,
+  passInLeaps,
+  type RoomNode,
+  settled,
+  useRoomCluster,
+} from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 const text = z.object({ text: z.string() });
@@ -28,6 +35,7 @@ const visit = channel<{ said: { text: string } }>()
   .action("end soon", (room) => room.after(100, "end"))
   .timer("end", (room) => room.end())
   .on("chat", text, (ch, said) => ch.broadcast("said", said))
+  .on("slow", () => delay(3_000))
   .on("think", (ch) => {
     void thought.promise.then(() => {
       for (const text of ["old: late 1", "old: late 2"]) ch.broadcast("said", { text });
@@ -266,21 +274,87 @@ describe("after newer messages have pushed the boundaries out, the next room's c
     expect(JSON.stringify(next.payloads("said"))).not.toContain("old");
   });
 
-  it("of a node that thaws, on a node that has come since", async () => {
+  it.each([
+    [5_000, 1],
+    [100_000, 2],
+  ])("of a node that thaws after %i ms and %i ends, on a node that has come since", async (ms, ends) => {
     const { nodes, client } = await startVisit(few, true);
     const thaw = nodes[0].freeze();
-    await fillNextRoom(nodes[1]);
+    for (let count = 0; count < ends; count++) await fillNextRoom(nodes[1]);
     const later = await (await cluster().start(visit, few)).join("room:1", "Later", { since: "" });
 
     // The frozen node's timers have kept running here, so its clock has to jump.
     const now = performance.now.bind(performance);
-    const jumped = vi.spyOn(performance, "now").mockImplementation(() => now() + 5_000);
+    const jumped = vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
     onTestFinished(() => jumped.mockRestore());
     void client.push("chat", { text: "old: late" }, "once:2");
     thaw();
     await pass(1_500);
     expect(JSON.stringify(await settled(nodes[1].endpoint.history("room:1")))).toContain("old: late");
     expect(later.payloads("said")).toEqual([]);
+  });
+});
+
+it("a late message stays hidden if only its sender had the topic open, and has left", async () => {
+  const started = await cluster().startThree(visit, { history: { ttlMs: 3_600_000, messages: 8 } });
+  const [first, owner, third] = await withOwnerSecond(started[0]);
+  const client = await first.join("room:1", "Last", { since: "" });
+  const release = first.holdAppends();
+  void client.push("chat", { text: "old: late" }, "once:1");
+  await pass(5);
+
+  for (const name of ["end", "say"]) await call(owner, name, "new");
+  client.session.onClose();
+  await pass(200);
+  release();
+  await pass(1_500);
+
+  for (let count = 0; count < 7; count++) await call(owner, "say", "new");
+  expect(new Set((await read(third)).texts)).toEqual(new Set(["new"]));
+});
+
+it("a client that has missed only a handler's message of the ended room hasn't recovered", async () => {
+  const { nodes, client } = await startVisit();
+  const since = client.position;
+  await client.ask("chat", { text: "old: missed" }, "once:2");
+  await client.ask("end soon");
+  await pass(200);
+
+  expect((await read(nodes[1], since)).notice).toEqual({ recovered: false, count: 0 });
+});
+
+describe("simurgh/client in the ended room", () => {
+  async function enter() {
+    const { nodes } = await startVisit(options, true);
+    const client = await nodes[0].connect("room:1", "Own");
+    client.session.clientName = "the-client-of-the-last";
+    await client.ask("phx_join", { since: "" });
+    return { nodes, client };
+  }
+
+  it("can't ask for the next room's messages while its handler runs", async () => {
+    const { nodes, client } = await enter();
+    void client.push("slow");
+    await pass(10);
+    for (const name of ["end", "say"]) await call(nodes[1], name, "new");
+    await pass(100);
+
+    void client.push("phx_history", { since: "-50" });
+    await pass(5_000);
+    expect(client.payloads("said")).not.toContainEqual({ text: "new" });
+  });
+
+  it("joins again if its node lacks the last commit, and then gets the last state", async () => {
+    const { nodes, client } = await enter();
+    const { epoch } = client.payloads("room_state")[0] ?? expect.fail();
+    Object.assign(nodes[0], { missesMessages: true, storeAccess: "fails" });
+    await call(nodes[1], "end");
+    await pass(7_000);
+    expect(client.order.at(-1)).toBe("phx_error");
+
+    const returning = await nodes[2].connect("room:1", "Own");
+    expect((await returning.ask("phx_join", { phx_room: { epoch } })).response.reason).toBe("room ended");
+    expect(returning.state).toEqual({});
   });
 });
 
@@ -308,9 +382,14 @@ describe("a room whose end the store has lost", () => {
     await pass(3_000);
 
     const again = await nodes[1].join("room:1", "Last", { since: "" });
-    await again.ask("chat", { text: "again" }, "once:2");
-    expect(again.payloads("said")).toEqual([{ text: "again" }]);
-    expect((await read(nodes[2])).texts).toEqual(["again"]);
+    // This node doesn't know that the room is back, so it takes the messages for late ones.
+    nodes[0].core.pubsub.history?.follow("room:1");
+    await pass(100);
+    for (const id of [2, 3]) await again.ask("chat", { text: "again" }, `once:${id}`);
+    await pass(7_000);
+
+    expect([again.payloads("said").length, again.payloads("phx_close")]).toEqual([2, []]);
+    expect((await read(nodes[2])).texts).toEqual(["again", "again"]);
   });
 });
 

@@ -72,10 +72,14 @@ export class ChannelClient implements Client {
   dismiss(reason: Dismissal): void {
     // `simurgh/client` must get no reply without its state. It moves at once, and retries its pushes on a newer node.
     const lacksState = reason === "outdated" || reason === "ended by newer code";
-    const movesAtOnce = lacksState && this.#channel.session.clientName !== undefined && this.#hasNewerPeer();
+    const isOwnClient = this.#channel.session.clientName !== undefined;
+    const movesAtOnce = lacksState && isOwnClient && this.#hasNewerPeer();
 
     if (movesAtOnce) moveToAnotherNode(this.#channel);
-    else if (reason === "ended" || reason === "ended by newer code")
+    // It joins again with its epoch, and then gets the last state and its replies.
+    else if (reason === "end missed" && isOwnClient)
+      this.#channel.end({ kind: "stopped", reason: "room changed" });
+    else if (reason === "ended" || reason === "ended by newer code" || reason === "end missed")
       this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
     else if (reason === "removed") this.#channel.closeAfterCallbacks(REMOVED_CLOSE);
     else if (reason === "lost") this.#channel.post(() => stop("room changed"));

@@ -16,9 +16,9 @@ const BYTES_PER_MS = 200_000;
 /**
  * Why a client must go. `ended`: by `room.end()`. `removed`: by `room.remove`. `outdated`: a newer release has written the room, so the
  * client needs another node. `ended by newer code`: only such a node can show the last state.
- * `lost`: its room or its member is no more, so it must join again.
+ * `lost`: its room or its member is no more, so it must join again. `end missed`: its room has ended, but this node lacks the last commit.
  */
-export type Dismissal = "ended" | "removed" | "outdated" | "ended by newer code" | "lost";
+export type Dismissal = "ended" | "removed" | "outdated" | "ended by newer code" | "lost" | "end missed";
 
 /** A client in a room. None of these functions may throw. */
 export interface Client {

@@ -1,4 +1,5 @@
 import { Broadcast } from "../../channels/delivery/broadcast.js";
+import { instanceOf } from "../../history/boundaries.js";
 import { placeOf } from "../commit/history-id.js";
 import { instanceIdOf, isLastRecord } from "../instances.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../record.js";
@@ -55,6 +56,11 @@ export class CommitFanout implements Audience {
     return isFollowed && record?.status === "open" ? instanceIdOf(record.epoch) : undefined;
   }
 
+  get predecessor(): string | undefined {
+    const follows = this.#clients.record?.follows;
+    return follows && instanceOf(follows);
+  }
+
   deliver(advance: Advance, reply: () => void): void {
     const { record, hasGap, diff } = advance;
     const steps = hasGap ? this.#gapSteps(advance) : this.#broadcastSteps(advance);
@@ -81,7 +87,7 @@ export class CommitFanout implements Audience {
   }
 
   missedEnd(): void {
-    this.#showEnd(undefined);
+    this.#clients.dismiss("end missed");
   }
 
   close(): void {

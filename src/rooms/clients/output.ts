@@ -1,4 +1,4 @@
-import { roomEndedBy } from "../../history/boundaries.js";
+import { isBetweenRooms, roomEndedBy } from "../../history/boundaries.js";
 import type { DeliveryGate } from "../../history/node-history.js";
 import type { Cancel, Clock } from "../../shared/clock.js";
 import { Fifo } from "../../shared/fifo.js";
@@ -17,6 +17,7 @@ export interface Audience {
   readonly isFollowed: boolean;
   /** The room that the clients are in. */
   readonly instance: string | undefined;
+  readonly predecessor: string | undefined;
   /** The history says that this room has ended, but its last commit hasn't come. The clients MUST leave at once. */
   missedEnd(): void;
   /** The history had not delivered a broadcast when its place came. It may come later, or have come before. */
@@ -73,6 +74,10 @@ export class Output implements DeliveryGate {
 
   get instance(): string | undefined {
     return this.#audience.instance;
+  }
+
+  get predecessor(): string | undefined {
+    return this.#audience.predecessor;
   }
 
   /** `version` is that of the room after these steps. */
@@ -154,8 +159,8 @@ export class Output implements DeliveryGate {
   }
 
   #endsRoomOfClients({ id }: HistoryDelivery): boolean {
-    const ended = roomEndedBy(id);
-    return ended !== undefined && ended === this.instance;
+    const { instance } = this;
+    return isBetweenRooms(id) && instance !== undefined && roomEndedBy(id) === instance;
   }
 
   #sendBatch({ steps, version }: Batch): void {

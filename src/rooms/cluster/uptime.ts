@@ -36,13 +36,6 @@ export class Uptime {
     return Math.min(Math.max(nowMs - this.#sinceMs, 0), this.#storeHealth.sinceOutageMs);
   }
 
-  /** Whether the node may not have heard yet what happened while it stood still. */
-  get isWaking(): boolean {
-    const nowMs = this.#clock.elapsed();
-    const isInGap = nowMs - this.#servedAtMs > OUTAGE_MS + this.#restMs();
-    return isInGap || (this.#hadOutage && nowMs - this.#sinceMs < OUTAGE_MS);
-  }
-
   /** Call it at each tick at which a node of the cluster takes clients. */
   markServing(): void {
     const nowMs = this.#clock.elapsed();
