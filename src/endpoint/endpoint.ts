@@ -361,6 +361,7 @@ export class EndpointCore {
         },
         history: () => historyNode?.status,
       });
+    pubsub.mayNameRooms = () => this.statuses?.mayHaveEarlierRelease !== true;
     this.#rebalancer = new Rebalancer({
       ...context,
       isOn: fleet?.rebalance,

@@ -17,6 +17,7 @@ export interface BroadcastEvent {
 const KIND_JSON = 0;
 const KIND_BINARY = 1;
 const KIND_USER_BYTES = 2;
+const KIND_IN_ROOM = 3;
 /** The kind, and the length of the event. */
 const HEADER_BYTES = 3;
 /** The maximum of the two bytes that hold the length between nodes. */
@@ -35,6 +36,8 @@ export class Broadcast {
   position: string | undefined = undefined;
   /** In topics with history: whether it comes from a channel whose room has ended. The next room's clients don't get it. */
   isAfterEnd = false;
+  /** For an event without history, from a channel in a room: that room's instance. The clients of the topic's other rooms don't get it. */
+  room: string | undefined = undefined;
   /** Increases with each broadcast that this node dispatches. */
   order = 0;
   /** The payload as JSON text, or as bytes. */
@@ -67,6 +70,11 @@ export class Broadcast {
     return user === undefined
       ? new Broadcast(topic, event, toObjectJson(payload))
       : new Broadcast(topic, event, user.payload, user.event);
+  }
+
+  inRoom(room: string | undefined): this {
+    this.room = room;
+    return this;
   }
 
   /** For a broadcast that waits: the sender may change its bytes meanwhile. */
@@ -117,8 +125,24 @@ export class Broadcast {
     return bytes;
   }
 
-  /** Decodes the result of {@link encode}; undefined for anything else. */
+  /** Like {@link encode}, after `kind(1) | room length(1) | room`. */
+  encodeWithRoom(): Uint8Array {
+    if (this.room === undefined) return this.encode();
+
+    const room = Buffer.from(this.room);
+    return Buffer.concat([Buffer.from([KIND_IN_ROOM, room.length]), room, this.encode()]);
+  }
+
+  /** Decodes the result of {@link encode} or {@link encodeWithRoom}; undefined for anything else. */
   static decode(topic: string, data: Uint8Array): Broadcast | undefined {
+    if (data[0] !== KIND_IN_ROOM) return Broadcast.#decodeEvent(topic, data);
+
+    const roomEnd = 2 + (data[1] ?? 0);
+    const room = Buffer.from(data.subarray(2, roomEnd)).toString();
+    return Broadcast.#decodeEvent(topic, data.subarray(roomEnd))?.inRoom(room);
+  }
+
+  static #decodeEvent(topic: string, data: Uint8Array): Broadcast | undefined {
     if (data.length < HEADER_BYTES) return undefined;
 
     const bytes = Buffer.from(data.buffer, data.byteOffset, data.byteLength);

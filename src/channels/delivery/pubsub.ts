@@ -75,6 +75,8 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   history: History | undefined = undefined;
   /** Delivers the broadcasts of a topic's room on this node, until the returned function is called. Undefined: no channel has state. */
   followRoom: ((topic: string) => () => void) | undefined = undefined;
+  /** False while a node may be linked that would drop a broadcast which names its room. */
+  mayNameRooms = (): boolean => true;
   /** Approximate payload bytes delivered to subscribers of this node. */
   fanOutBytes = 0;
 
@@ -241,8 +243,8 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   }
 
   /** Sends to all subscribers on all nodes except `from`. Throws if the payload cannot be sent. */
-  broadcast(topic: string, event: string, payload: object, from?: object): void {
-    const send = (): void => this.send(Broadcast.of(topic, event, payload), from);
+  broadcast(topic: string, event: string, payload: object, from?: object, room?: string): void {
+    const send = (): void => this.send(Broadcast.of(topic, event, payload).inRoom(room), from);
     // Nodes tell each other of themselves by topics with this prefix.
     if (topic.startsWith("phx")) send();
     else traced(traces.broadcast, { topic, event }, send);
@@ -251,7 +253,9 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   /** Like `broadcast`, without a trace. */
   send(broadcast: Broadcast, from: object | undefined): void {
     // Other nodes first, as in Phoenix: if the engine refuses the message, no client receives it.
-    const returned: unknown = this.#adapter.publish(broadcast.topic, broadcast.encode());
+    const namesRoom = broadcast.room !== undefined && this.mayNameRooms();
+    const data = namesRoom ? broadcast.encodeWithRoom() : broadcast.encode();
+    const returned: unknown = this.#adapter.publish(broadcast.topic, data);
     if (returned !== undefined) onRejection(returned, this.#reporter("engine failed to publish"));
     this.dispatch(broadcast, from);
   }

@@ -2,6 +2,7 @@ import { pathToFileURL } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocket } from "ws";
 import * as thisClient from "../../../src/client.js";
+import { EndpointCore } from "../../../src/endpoint/endpoint.js";
 import { silentLogger } from "../../../src/system/logger.js";
 import { freePort } from "../../support/http.js";
 import { psql } from "../../support/postgres/postgres.js";
@@ -149,6 +150,22 @@ describe("nodes of the last release and this one", () => {
       for (const { endpoint } of [older, newer]) {
         const { messages } = await endpoint.history(topic, "-20");
         expect(messages.map(({ payload }) => Object(payload).text)).toEqual(Object.keys(rounds));
+      }
+    });
+
+    it.skipIf(isMissing)(`get all broadcasts of a room's channels, in ${setup}`, async () => {
+      const { older, startNewer } = await startOlder(withHistory(lasting), engine);
+      const newer = await startNewer();
+      const pages = [await enter(thisClient, older.port), await enter(thisClient, newer.port)];
+      let heard = 0;
+      for (const { room } of pages) room.on("waved", () => void heard++);
+      const { statuses } = newer.endpoint instanceof EndpointCore ? newer.endpoint : expect.fail();
+
+      // Right after the newer node's start, and once it knows the releases of all nodes.
+      for (const expected of [4, 8]) {
+        await Promise.all(pages.map(({ room }) => room.push("wave", {})));
+        await until(() => heard >= expected && !statuses?.awaitsOthers, "both clients have both");
+        expect(heard).toBe(expected);
       }
     });
 

@@ -48,12 +48,13 @@ export function storedApp(
   options: Partial<main.EndpointOptions>,
   beforeWork = async (): Promise<void> => {},
 ) {
-  const notes = channel<{ noted: { text: string } }>()
+  const notes = channel<{ noted: { text: string }; waved: object }>()
     .history("noted")
     .state(() => ({ texts: [] as string[] }), { version: 2, migrate: () => ({ texts: ["migrated"] }) })
     .join(() => {})
     .action("write", text, (room, { text }) => ({ count: room.state.texts.push(text) }))
     .on("say", text, (ch, payload) => ch.broadcast("noted", payload))
+    .on("wave", (ch) => ch.broadcast("waved", {}))
     .action("refuse", (room) => error({ count: room.state.texts.length }))
     .action("announce", text, (room, { text }) => room.broadcast("noted", { text }))
     .action("schedule", z.object({ delayMs: z.number(), key: z.string() }), (room, { delayMs, key }) =>
