@@ -126,7 +126,9 @@ export interface AttachedChannel extends FeedReader, Address {
   mayTrack(topic: string): boolean;
   /** Calls `onPermissionsChanged` of the attachments. */
   applyPermissions(): void;
-  /** Ends the broadcasts to the client now. After the callbacks that run or wait, the channel closes with this payload of `phx_close`. */
+  /** Ends the broadcasts to the client for good. */
+  mute(): void;
+  /** Mutes the channel. After the callbacks that run or wait, the channel closes with this payload of `phx_close`. */
   closeAfterCallbacks(payload: object, reason?: TerminateReason): void;
   /** Not before `onJoined`: `prepareJoin` refuses a join. */
   end(reason: TerminateReason): void;

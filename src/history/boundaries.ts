@@ -24,8 +24,8 @@ export function boundaryId(kind: BoundaryKind, ending: string): string {
   return `${kind}#${ending}${SUFFIX}`;
 }
 
-export function instanceOf(ending: string): string | undefined {
-  return ending.split("#")[0];
+export function instanceOf(ending: string): string {
+  return ending.slice(0, ending.indexOf("#"));
 }
 
 export function isBoundary(id: string): boolean {

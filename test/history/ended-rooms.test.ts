@@ -25,10 +25,11 @@ beforeEach(() => {
 
 const visit = channel<{ said: { text: string } }>()
   .history("said")
-  .state(() => ({}), { idleMs: 5_000 })
+  .state(() => ({ isOver: false }), { idleMs: 5_000 })
   .join()
   .action("say", text, (room, said) => room.broadcast("said", said))
   .action("end", (room) => {
+    room.state.isOver = true;
     room.broadcast("said", { text: "old: goodbye" });
     room.end();
   })
@@ -54,6 +55,13 @@ async function read(node: RoomNode, since = "-50") {
   const client = await node.join("room:1", "Next", { since });
   await pass(1_500);
   return { texts: client.payloads("said").map(({ text }) => text), notice: client.payloads("history")[0] };
+}
+
+/** As after a freeze of all nodes. */
+function jump(ms: number): void {
+  const now = performance.now.bind(performance);
+  const jumped = vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
+  onTestFinished(() => jumped.mockRestore());
 }
 
 /** A fault of the first node then doesn't hold up the room. */
@@ -235,7 +243,7 @@ describe.each([
   ["gets no notices", { missesMessages: true }],
   ["gets no notices, and can't read the room", { missesMessages: true, storeAccess: "fails" }],
 ])("a client of the ended room, on a node that %s", (_name, fault) => {
-  it("gets nothing of the next room, and is told of the end", async () => {
+  it("gets nothing of the next room, and then its last state", async () => {
     const { nodes, client } = await startVisit(options, true);
     Object.assign(nodes[0], fault);
 
@@ -245,8 +253,11 @@ describe.each([
     await next.ask("say", { text: "new: from an action" });
     await settled(nodes[1].core.broadcast("room:1", "said", { text: "new: from the server" }));
     await pass(7_000);
+    Object.assign(nodes[0], { missesMessages: false, storeAccess: "ok" });
+    await pass(5_000);
 
     expect(JSON.stringify(client.payloads("said"))).not.toContain("new");
+    expect(client.state).toEqual({ isOver: true });
     expect(client.payloads("phx_close")).toEqual([{ room: "ended" }]);
   });
 });
@@ -276,7 +287,8 @@ describe("after newer messages have pushed the boundaries out, the next room's c
 
   it.each([
     [5_000, 1],
-    [100_000, 2],
+    [5_000, 2],
+    [100_000, 9],
   ])("of a node that thaws after %i ms and %i ends, on a node that has come since", async (ms, ends) => {
     const { nodes, client } = await startVisit(few, true);
     const thaw = nodes[0].freeze();
@@ -284,9 +296,7 @@ describe("after newer messages have pushed the boundaries out, the next room's c
     const later = await (await cluster().start(visit, few)).join("room:1", "Later", { since: "" });
 
     // The frozen node's timers have kept running here, so its clock has to jump.
-    const now = performance.now.bind(performance);
-    const jumped = vi.spyOn(performance, "now").mockImplementation(() => now() + ms);
-    onTestFinished(() => jumped.mockRestore());
+    jump(ms);
     void client.push("chat", { text: "old: late" }, "once:2");
     thaw();
     await pass(1_500);
@@ -344,41 +354,92 @@ describe("simurgh/client in the ended room", () => {
     expect(client.payloads("said")).not.toContainEqual({ text: "new" });
   });
 
-  it("joins again if its node lacks the last commit, and then gets the last state", async () => {
+  it("can't ask for them either while its node lacks the last commit", async () => {
     const { nodes, client } = await enter();
-    const { epoch } = client.payloads("room_state")[0] ?? expect.fail();
     Object.assign(nodes[0], { missesMessages: true, storeAccess: "fails" });
     await call(nodes[1], "end");
-    await pass(7_000);
-    expect(client.order.at(-1)).toBe("phx_error");
+    await settled(nodes[1].core.broadcast("room:1", "said", { text: "new" }));
 
-    const returning = await nodes[2].connect("room:1", "Own");
-    expect((await returning.ask("phx_join", { phx_room: { epoch } })).response.reason).toBe("room ended");
-    expect(returning.state).toEqual({});
+    for (const ms of [1_000, 6_000]) {
+      await pass(ms);
+      void client.push("phx_history", { since: "-50" });
+    }
+    await pass(1_000);
+    expect(client.payloads("said")).not.toContainEqual({ text: "new" });
   });
 });
 
+it("a room that is imported over an ended one reads nothing from between them", async () => {
+  const { nodes } = await startVisit();
+  const { storedRooms } = nodes[0].endpoint;
+  const lines: string[] = [];
+  const exportRooms = async () => {
+    for await (const line of storedRooms.export()) lines.push(line);
+  };
+  await settled(exportRooms());
+  await call(nodes[0], "end");
+  await pass(2_000);
+  await settled(nodes[0].core.broadcast("room:1", "said", { text: "old: summary" }));
+
+  await settled(storedRooms.import(lines, { replace: true }));
+  expect((await read(nodes[1])).texts).toEqual([]);
+});
+
+it("a channel that has joined right after a long freeze doesn't need the rooms' store later", async () => {
+  const node = await cluster().start(visit, options);
+  jump(100_000);
+  await pass(1_200);
+  const client = await node.join("room:1", "Last", { since: "" });
+  await pass(3_000);
+
+  node.storeAccess = "hangs";
+  expect((await settled(client.push("chat", { text: "hello" }, "once:1"), 100)).status).toBe("ok");
+  node.storeAccess = "ok";
+});
+
 describe("a room whose end the store has lost", () => {
-  it("still delivers and replays its channels' messages", async () => {
-    const { nodes, client } = await startVisit();
+  /** Resolves with a function that restores the room as it is now. */
+  async function backUp() {
     const store = await cluster().open();
     const { record = expect.fail() } = await store.read("room:1");
     const entry = (await store.log("room:1", 0)).at(-1) ?? expect.fail();
+    const { tag, version } = JSON.parse(record);
+
+    return async () => {
+      await cluster().loseRoom("room:1");
+      await store.write({
+        room: "room:1",
+        expectedTag: undefined,
+        tag,
+        version,
+        record,
+        entry,
+        dueAtMs: undefined,
+      });
+      cluster().storeEpoch = "restored";
+    };
+  }
+
+  it("lets a client that was waiting for that end join again", async () => {
+    const { nodes, client } = await startVisit(options, true);
+    const restore = await backUp();
+    Object.assign(nodes[0], { missesMessages: true, storeAccess: "fails" });
+    await call(nodes[1], "end");
+    await pass(7_000);
+
+    await restore();
+    Object.assign(nodes[0], { missesMessages: false, storeAccess: "ok" });
+    await pass(15_000);
+    expect(client.order.at(-1)).toBe("phx_error");
+  });
+
+  it("still delivers and replays its channels' messages", async () => {
+    const { nodes, client } = await startVisit();
+    const restore = await backUp();
     await client.ask("end");
     await pass(100);
 
-    await cluster().loseRoom("room:1");
-    const { tag, version } = JSON.parse(record);
-    await store.write({
-      room: "room:1",
-      expectedTag: undefined,
-      tag,
-      version,
-      record,
-      entry,
-      dueAtMs: undefined,
-    });
-    cluster().storeEpoch = "restored";
+    await restore();
     await pass(3_000);
 
     const again = await nodes[1].join("room:1", "Last", { since: "" });

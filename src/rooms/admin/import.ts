@@ -1,6 +1,7 @@
 import { type Revocations, UNNAMED_KEY } from "../../auth/revocation-table.js";
 import { matches } from "../../channels/routes.js";
 import { plainMessageOf, SimurghError } from "../../shared/errors.js";
+import { boundaryOf, followsAfter } from "../commit/history-id.js";
 import { isLastRecord } from "../instances.js";
 import { ROOM_FORMAT, silentCommit } from "../record.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
@@ -128,7 +129,7 @@ export class Import {
       if (base !== undefined && !replace) return undefined;
 
       if (base !== undefined) await this.#keepRemains(name, base);
-      return { ...firstRecord(next, nowMs), ...content, expiresAtMs };
+      return { ...firstRecord(next, nowMs), ...content, ...afterEnd(base), expiresAtMs };
     });
 
     await listFinalTaskRoom(host.store, name, host.ids);
@@ -151,4 +152,10 @@ export class Import {
       await listFinalTaskRoom(store, name, ids);
     }
   }
+}
+
+/** Separates an imported room from an ended one, as a node does for the next room. */
+function afterEnd(base: StoredRecord | undefined) {
+  if (base?.ending === undefined) return undefined;
+  return { outbox: [...base.outbox, boundaryOf("next", base.ending)], follows: followsAfter(base) };
 }

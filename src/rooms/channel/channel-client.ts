@@ -18,6 +18,7 @@ export class ChannelClient implements Client {
   epoch: string;
   readonly #channel: AttachedChannel;
   readonly #hasNewerPeer: () => boolean;
+  #isMuted = false;
 
   constructor(
     channel: AttachedChannel,
@@ -48,6 +49,11 @@ export class ChannelClient implements Client {
     if (this.#channel.alive) sendRoomEvent(this.#channel, event, payload);
   }
 
+  mute(): void {
+    this.#isMuted = true;
+    this.#channel.mute();
+  }
+
   /** The change goes through the mailbox, because the pushes that run or wait are meant for the room before. */
   changeEpoch(epoch: string, isNewInstance: boolean): void {
     // Only `simurgh/client` holds pushes back while it is joined.
@@ -55,6 +61,8 @@ export class ChannelClient implements Client {
 
     this.#channel.post(() => {
       this.epoch = epoch;
+      // The store has lost the end that this client was waiting for.
+      return this.#isMuted ? stop("room changed") : undefined;
     });
   }
 
@@ -72,14 +80,10 @@ export class ChannelClient implements Client {
   dismiss(reason: Dismissal): void {
     // `simurgh/client` must get no reply without its state. It moves at once, and retries its pushes on a newer node.
     const lacksState = reason === "outdated" || reason === "ended by newer code";
-    const isOwnClient = this.#channel.session.clientName !== undefined;
-    const movesAtOnce = lacksState && isOwnClient && this.#hasNewerPeer();
+    const movesAtOnce = lacksState && this.#channel.session.clientName !== undefined && this.#hasNewerPeer();
 
     if (movesAtOnce) moveToAnotherNode(this.#channel);
-    // It joins again with its epoch, and then gets the last state and its replies.
-    else if (reason === "end missed" && isOwnClient)
-      this.#channel.end({ kind: "stopped", reason: "room changed" });
-    else if (reason === "ended" || reason === "ended by newer code" || reason === "end missed")
+    else if (reason === "ended" || reason === "ended by newer code")
       this.#channel.closeAfterCallbacks(ROOM_ENDED_CLOSE);
     else if (reason === "removed") this.#channel.closeAfterCallbacks(REMOVED_CLOSE);
     else if (reason === "lost") this.#channel.post(() => stop("room changed"));

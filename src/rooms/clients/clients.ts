@@ -16,9 +16,9 @@ const BYTES_PER_MS = 200_000;
 /**
  * Why a client must go. `ended`: by `room.end()`. `removed`: by `room.remove`. `outdated`: a newer release has written the room, so the
  * client needs another node. `ended by newer code`: only such a node can show the last state.
- * `lost`: its room or its member is no more, so it must join again. `end missed`: its room has ended, but this node lacks the last commit.
+ * `lost`: its room or its member is no more, so it must join again.
  */
-export type Dismissal = "ended" | "removed" | "outdated" | "ended by newer code" | "lost" | "end missed";
+export type Dismissal = "ended" | "removed" | "outdated" | "ended by newer code" | "lost";
 
 /** A client in a room. None of these functions may throw. */
 export interface Client {
@@ -30,6 +30,8 @@ export interface Client {
   /** Whether the client has not read what it was sent before. */
   readonly isBehind: boolean;
   send(event: string, payload: object): void;
+  /** It gets no more broadcasts. */
+  mute(): void;
   /** The next state has another epoch. */
   changeEpoch(epoch: string, isNewInstance: boolean): void;
   /** `view` or `migrate` has thrown. The client joins again. */
@@ -206,6 +208,12 @@ export class Clients {
   catchUpWith(client: Client): void {
     const shown = this.#behind.has(client) ? this.#clients.get(client) : undefined;
     if (shown !== undefined) this.#update(client, shown);
+  }
+
+  /** The room has ended, but this node lacks its last commits. The clients stay for the last state and their replies. */
+  awaitEnd(): void {
+    for (const client of this.#clients.keys()) client.mute();
+    this.reportGap();
   }
 
   /** Removes all clients, and the state. */

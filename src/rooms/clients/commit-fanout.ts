@@ -1,5 +1,4 @@
 import { Broadcast } from "../../channels/delivery/broadcast.js";
-import { instanceOf } from "../../history/boundaries.js";
 import { placeOf } from "../commit/history-id.js";
 import { instanceIdOf, isLastRecord } from "../instances.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../record.js";
@@ -56,9 +55,8 @@ export class CommitFanout implements Audience {
     return isFollowed && record?.status === "open" ? instanceIdOf(record.epoch) : undefined;
   }
 
-  get predecessor(): string | undefined {
-    const follows = this.#clients.record?.follows;
-    return follows && instanceOf(follows);
+  get predecessors(): readonly string[] | undefined {
+    return this.#clients.record?.follows;
   }
 
   deliver(advance: Advance, reply: () => void): void {
@@ -87,7 +85,7 @@ export class CommitFanout implements Audience {
   }
 
   missedEnd(): void {
-    this.#clients.dismiss("end missed");
+    this.#clients.awaitEnd();
   }
 
   close(): void {

@@ -17,8 +17,8 @@ export interface Audience {
   readonly isFollowed: boolean;
   /** The room that the clients are in. */
   readonly instance: string | undefined;
-  readonly predecessor: string | undefined;
-  /** The history says that this room has ended, but its last commit hasn't come. The clients MUST leave at once. */
+  readonly predecessors: readonly string[] | undefined;
+  /** The history says that this room has ended, but its last commit hasn't come. The clients MUST get no more broadcasts. */
   missedEnd(): void;
   /** The history had not delivered a broadcast when its place came. It may come later, or have come before. */
   misordered(): void;
@@ -76,8 +76,8 @@ export class Output implements DeliveryGate {
     return this.#audience.instance;
   }
 
-  get predecessor(): string | undefined {
-    return this.#audience.predecessor;
+  get predecessors(): readonly string[] | undefined {
+    return this.#audience.predecessors;
   }
 
   /** `version` is that of the room after these steps. */

@@ -41,6 +41,10 @@ export class ExpiredCalls {
     return knownSinceMs < this.#pauses.resumedAtMs + WAKING_MS;
   }
 
+  get isWaking(): boolean {
+    return this.mayPredateFreeze(this.now());
+  }
+
   /** Whether a push has waited for too long, as behind a slow handler. While its channel lives, a client retries no unanswered push. */
   isTooOld(arrivedAtMs: number, isLate: boolean, hasClient: boolean): boolean {
     if (hasClient && !isLate) return false;

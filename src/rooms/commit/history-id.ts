@@ -1,5 +1,8 @@
-import { BOUNDARY_EVENT, boundaryId } from "../../history/boundaries.js";
-import type { HistoryBroadcast } from "../record.js";
+import { BOUNDARY_EVENT, boundaryId, instanceOf } from "../../history/boundaries.js";
+import type { HistoryBroadcast, RoomHead } from "../record.js";
+
+/** Each commit writes them. A node that is late by more rooms relies on their boundaries. */
+const FOLLOWS_MAX = 8;
 
 /** Where a broadcast stands among those of its room. */
 export interface Place {
@@ -29,4 +32,10 @@ export function comparePlaces(a: Place, b: Place): number {
 
 export function boundaryOf(kind: "end" | "next", ending: string): HistoryBroadcast {
   return { event: BOUNDARY_EVENT, payload: {}, historyId: boundaryId(kind, ending) };
+}
+
+/** The `follows` of the room that continues or replaces a record. */
+export function followsAfter(base: Pick<RoomHead, "ending" | "follows"> | undefined): RoomHead["follows"] {
+  if (base?.ending === undefined) return base?.follows;
+  return [...(base.follows ?? []), instanceOf(base.ending)].slice(-FOLLOWS_MAX);
 }
