@@ -19,32 +19,57 @@ export type BoundaryKind = "end" | "next" | "late";
 /** A boundary is never replayed, like all messages whose id ends with `!live`. */
 const SUFFIX = "!boundary!live";
 
-/** `ending` is the room's instance, `#`, and a text that makes the id unique. */
-export function boundaryId(kind: BoundaryKind, ending: string): string {
-  return `${kind}#${ending}${SUFFIX}`;
+export interface RoomName {
+  readonly instance: string;
+  readonly epoch: string;
 }
 
-export function instanceOf(ending: string): string {
-  return ending.slice(0, ending.indexOf("#"));
+/** A room at its end, with the version of its last commit. */
+export interface Ending extends RoomName {
+  readonly version: number;
+}
+
+/** `unique` sets it apart from another end of the same room, after a restore. */
+export function formatEnding({ instance, epoch, version }: Ending, unique: string): string {
+  return [instance, epoch, version, unique].join("#");
+}
+
+export function parseEnding(text: string): Ending {
+  const [instance = "", epoch = "", version] = text.split("#");
+  return { instance, epoch, version: Number(version) };
+}
+
+export function boundaryId(kind: BoundaryKind, ending: string): string {
+  return `${kind}#${ending}${SUFFIX}`;
 }
 
 export function isBoundary(id: string): boolean {
   return id.endsWith(SUFFIX);
 }
 
-/** False for `late`, which a node also appends if it mistakes a restored room for an ended one. */
-export function isBetweenRooms(id: string): boolean {
-  return isBoundary(id) && !id.startsWith("late#");
+/** Undefined for any message but a boundary of these kinds. */
+export function endingOfBoundary(id: string, ...kinds: readonly BoundaryKind[]): Ending | undefined {
+  if (!isBoundary(id)) return undefined;
+
+  const isWanted = kinds.length === 0 || kinds.some((kind) => id.startsWith(`${kind}#`));
+  return isWanted ? parseEnding(id.slice(id.indexOf("#") + 1)) : undefined;
 }
 
-/** The instance that a boundary names. Undefined for any other message. */
-export function roomEndedBy(id: string): string | undefined {
-  return isBoundary(id) ? id.split("#")[1] : undefined;
+/** What precedes the end of a room. Without that boundary, all messages are later. */
+export function untilEnd(resumed: Resumed, instance: string): Resumed {
+  const index = resumed.messages.findLastIndex(
+    ({ id }) => endingOfBoundary(id, "end")?.instance === instance,
+  );
+  return {
+    ...resumed,
+    recovered: resumed.recovered && index >= 0,
+    messages: resumed.messages.slice(0, Math.max(index, 0)),
+  };
 }
 
 /** What follows the last boundary. A client that has missed a message before it has not recovered. */
 export function afterBoundary(resumed: Resumed, isKept: (message: { id: string }) => boolean): Resumed {
-  const index = resumed.messages.findLastIndex(({ id }) => isBetweenRooms(id));
+  const index = resumed.messages.findLastIndex(({ id }) => endingOfBoundary(id, "end", "next"));
   const boundary = resumed.messages[index];
   if (boundary === undefined) return resumed;
 

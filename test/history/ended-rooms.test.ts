@@ -420,18 +420,27 @@ describe("a room whose end the store has lost", () => {
     };
   }
 
-  it("lets a client that was waiting for that end join again", async () => {
-    const { nodes, client } = await startVisit(options, true);
-    const restore = await backUp();
-    Object.assign(nodes[0], { missesMessages: true, storeAccess: "fails" });
-    await call(nodes[1], "end");
-    await pass(7_000);
+  it.each([
+    [7_000, false],
+    [500, false],
+    [500, true],
+  ])(
+    "lets a client join again that has waited %i ms for that end. A commit follows: %s",
+    async (ms, commits) => {
+      const { nodes, client } = await startVisit(options, true);
+      const restore = await backUp();
+      Object.assign(nodes[0], { missesMessages: true, storeAccess: "fails" });
+      await call(nodes[1], "end");
+      await pass(ms);
 
-    await restore();
-    Object.assign(nodes[0], { missesMessages: false, storeAccess: "ok" });
-    await pass(15_000);
-    expect(client.order.at(-1)).toBe("phx_error");
-  });
+      await restore();
+      Object.assign(nodes[0], { missesMessages: false, storeAccess: "ok" });
+      if (commits) await call(nodes[0], "say", "again");
+      await pass(15_000);
+      expect(client.order.at(-1)).toBe("phx_error");
+      expect((await nodes[0].join("room:1", "Last", { since: "" })).order.at(-1)).toBe("room_state");
+    },
+  );
 
   it("still delivers and replays its channels' messages", async () => {
     const { nodes, client } = await startVisit();

@@ -9,6 +9,9 @@ function setUp() {
   const output = new Output(clock, {
     hasClients: true,
     isFollowed: true,
+    instance: undefined,
+    predecessors: undefined,
+    missedEnd() {},
     misordered: () => sent.push("told"),
     redelivered: () => sent.push("told"),
   });

@@ -2,7 +2,7 @@
 
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 
@@ -16,13 +16,14 @@ async function startVisit() {
     .join((ch) => void channels.push(ch))
     .action("count", ({ state }) => void state.count++)
     .action("end", (room) => room.end())
+    .on("slow", () => delay(4_000))
     .on("chat", (ch, said) => ch.broadcast("said", Object(said)));
 
   const [any] = await cluster().startThree(visit);
   const call = (node: RoomNode, name: string) => settled(node.endpoint.room("room:1").call(name));
   const [owner, first, third] = await cluster().ownerAndOthers(() => call(any, "count"));
   const client = await first.join("room:1", "Last");
-  await pass(1_500);
+  await pass(2_500);
 
   const joinNext = async (...nodes: RoomNode[]) => {
     await call(owner, "end");
@@ -73,16 +74,35 @@ describe.each(["broadcast", "broadcastFrom"] as const)("ch.%s", (method) => {
   });
 });
 
-describe("with a node that hasn't heard of the end", () => {
-  it("neither room gets the other's broadcasts", async () => {
-    const { first, third, client, joinNext } = await startVisit();
-    Object.assign(first, { missesMessages: true, storeAccess: "fails" });
-    const [next = expect.fail()] = await joinNext(third);
-    first.missesMessages = false;
+it("a running handler's broadcasts follow its clients into a room that replaces theirs", async () => {
+  const { owner, client, ch } = await startVisit();
+  void client.push("slow");
+  await cluster().loseRoom("room:1");
+  await settled(owner.endpoint.room("room:1").call("count"));
+  await pass(3_000);
 
-    void client.push("chat", { text: "old" });
-    void next.push("chat", { text: "new" });
-    await pass(20);
-    expect([client.payloads("said"), next.payloads("said")]).toEqual([[{ text: "old" }], [{ text: "new" }]]);
-  });
+  ch.broadcast("said", { text: "still here" });
+  await pass(100);
+  expect(client.payloads("said")).toEqual([{ text: "still here" }]);
+});
+
+describe("with a node that hasn't heard of the end", () => {
+  it.each([false, true])(
+    "neither room gets the other's broadcasts. Its engine is just back: %s",
+    async (isBack) => {
+      const { first, third, client, joinNext } = await startVisit();
+      Object.assign(first, { missesMessages: true, storeAccess: "fails" });
+      const [next = expect.fail()] = await joinNext(third);
+      first.missesMessages = false;
+      if (isBack) first.host?.changed({ type: "engine_up" });
+
+      void client.push("chat", { text: "old" });
+      void next.push("chat", { text: "new" });
+      await pass(20);
+      expect([client.payloads("said"), next.payloads("said")]).toEqual([
+        [{ text: "old" }],
+        [{ text: "new" }],
+      ]);
+    },
+  );
 });

@@ -7,8 +7,10 @@ import {
   roomEvents,
   VIEW_CRASHED_CLOSE,
 } from "../../channels/protocol/room.js";
+import type { RoomName } from "../../history/boundaries.js";
 import { stop } from "../../shared/result.js";
 import type { Client, Dismissal } from "../clients/clients.js";
+import { nameOfRoom } from "../instances.js";
 
 /** A joined channel, as its room sees it. */
 export class ChannelClient implements Client {
@@ -16,9 +18,10 @@ export class ChannelClient implements Client {
   takesDiffs: boolean;
   /** The channel's calls run only in the room with this epoch. */
   epoch: string;
+  /** The room that the client is shown. Unlike `epoch`, it doesn't wait for a running handler. */
+  room: RoomName;
   readonly #channel: AttachedChannel;
   readonly #hasNewerPeer: () => boolean;
-  #isMuted = false;
 
   constructor(
     channel: AttachedChannel,
@@ -30,6 +33,7 @@ export class ChannelClient implements Client {
     this.takesDiffs = channel.session.takesDiffs;
     this.#channel = channel;
     this.epoch = epoch;
+    this.room = nameOfRoom(epoch);
     this.#hasNewerPeer = hasNewerPeer;
   }
 
@@ -50,7 +54,6 @@ export class ChannelClient implements Client {
   }
 
   mute(): void {
-    this.#isMuted = true;
     this.#channel.mute();
   }
 
@@ -59,10 +62,9 @@ export class ChannelClient implements Client {
     // Only `simurgh/client` holds pushes back while it is joined.
     if (isNewInstance && this.#channel.session.clientName !== undefined) this.send(roomEvents.lost, {});
 
+    this.room = nameOfRoom(epoch);
     this.#channel.post(() => {
       this.epoch = epoch;
-      // The store has lost the end that this client was waiting for.
-      return this.#isMuted ? stop("room changed") : undefined;
     });
   }
 

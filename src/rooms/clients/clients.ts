@@ -210,10 +210,18 @@ export class Clients {
     if (shown !== undefined) this.#update(client, shown);
   }
 
-  /** The room has ended, but this node lacks its last commits. The clients stay for the last state and their replies. */
-  awaitEnd(): void {
-    for (const client of this.#clients.keys()) client.mute();
+  /**
+   * The room has ended, but this node lacks its last commits. The clients stay for the last state and their replies. The returned function
+   * makes those join again that are still here.
+   */
+  awaitEnd(): () => void {
+    const muted = [...this.#clients.keys()];
+    for (const client of muted) client.mute();
     this.reportGap();
+
+    return () => {
+      for (const client of muted) if (this.#clients.has(client)) this.#dismissOne(client, "lost");
+    };
   }
 
   /** Removes all clients, and the state. */

@@ -1,5 +1,5 @@
 import { Broadcast } from "../../channels/delivery/broadcast.js";
-import { placeOf } from "../commit/history-id.js";
+import { placeOf, placeOfEnd } from "../commit/history-id.js";
 import { instanceIdOf, isLastRecord } from "../instances.js";
 import type { Commit, RoomBroadcast, RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
@@ -26,13 +26,15 @@ export class CommitFanout implements Audience {
   readonly #clients: Clients;
   readonly #host: RoomHost;
   readonly #output: Output;
+  readonly missedEnd: () => void;
   /** The version of the newest record that `deliver` was given. */
   #version = 0;
 
-  constructor(topic: string, clients: Clients, host: RoomHost) {
+  constructor(topic: string, clients: Clients, host: RoomHost, missedEnd: () => void) {
     this.#topic = topic;
     this.#clients = clients;
     this.#host = host;
+    this.missedEnd = missedEnd;
     this.#output = new Output(host.context.clock, this);
 
     host.pubsub.history?.gates.set(topic, this.#output);
@@ -84,10 +86,6 @@ export class CommitFanout implements Audience {
     this.#showState(record, undefined);
   }
 
-  missedEnd(): void {
-    this.#clients.awaitEnd();
-  }
-
   close(): void {
     this.#output.flush();
     this.#host.pubsub.history?.gates.delete(this.#topic);
@@ -99,11 +97,18 @@ export class CommitFanout implements Audience {
     return missedEnd === undefined ? [report] : [report, () => this.#showEnd(missedEnd.last)];
   }
 
-  #broadcastSteps({ commits, missedEnd }: Advance): Step[] {
+  #broadcastSteps({ record, commits, missedEnd }: Advance): Step[] {
     const steps: Step[] = [];
 
     for (const commit of commits) {
       for (const broadcast of commit.broadcasts) steps.push(...this.#stepsOf(broadcast));
+
+      // The clients get all that the history has before the end.
+      const last = commit === commits.at(-1) ? record : missedEnd?.last;
+      const hasBoundary = last?.ending !== undefined && this.#host.pubsub.history?.has(this.#topic);
+      if (commit.endsRoom && hasBoundary && last.version === commit.version)
+        steps.push(placeOfEnd(commit.version));
+
       steps.push(() => this.#clients.reportCommitted(commit));
 
       const { removed } = commit;

@@ -1,4 +1,4 @@
-import { isBetweenRooms, roomEndedBy } from "../../history/boundaries.js";
+import { endingOfBoundary } from "../../history/boundaries.js";
 import type { DeliveryGate } from "../../history/node-history.js";
 import type { Cancel, Clock } from "../../shared/clock.js";
 import { Fifo } from "../../shared/fifo.js";
@@ -159,8 +159,9 @@ export class Output implements DeliveryGate {
   }
 
   #endsRoomOfClients({ id }: HistoryDelivery): boolean {
-    const { instance } = this;
-    return isBetweenRooms(id) && instance !== undefined && roomEndedBy(id) === instance;
+    // Not `late`, which a node also appends if it mistakes a restored room for an ended one.
+    const ending = endingOfBoundary(id, "end", "next");
+    return ending !== undefined && ending.instance === this.instance;
   }
 
   #sendBatch({ steps, version }: Batch): void {

@@ -1,4 +1,4 @@
-import { BOUNDARY_EVENT, boundaryId, instanceOf } from "../../history/boundaries.js";
+import { BOUNDARY_EVENT, boundaryId, endingOfBoundary, parseEnding } from "../../history/boundaries.js";
 import type { HistoryBroadcast, RoomHead } from "../record.js";
 
 /** Each commit writes them. A node that is late by more rooms relies on their boundaries. */
@@ -20,9 +20,15 @@ export function historyIdOf({ version, index }: Place, tag: string): string {
 /** Undefined if the message with this id does not come from a commit. */
 export function placeOf(historyId: string): Place | undefined {
   const [, version, index] = /^room#[a-z0-9-]+#(\d+)#(\d+)$/.exec(historyId) ?? [];
-  if (version === undefined) return undefined;
+  if (version !== undefined) return { version: Number(version), index: Number(index) };
 
-  return { version: Number(version), index: Number(index) };
+  const ending = endingOfBoundary(historyId, "end");
+  return ending && placeOfEnd(ending.version);
+}
+
+/** The boundary follows the broadcasts of a room's last commit. */
+export function placeOfEnd(version: number): Place {
+  return { version, index: Number.MAX_SAFE_INTEGER };
 }
 
 /** Negative if `a` comes first. */
@@ -37,5 +43,5 @@ export function boundaryOf(kind: "end" | "next", ending: string): HistoryBroadca
 /** The `follows` of the room that continues or replaces a record. */
 export function followsAfter(base: Pick<RoomHead, "ending" | "follows"> | undefined): RoomHead["follows"] {
   if (base?.ending === undefined) return base?.follows;
-  return [...(base.follows ?? []), instanceOf(base.ending)].slice(-FOLLOWS_MAX);
+  return [...(base.follows ?? []), parseEnding(base.ending).instance].slice(-FOLLOWS_MAX);
 }

@@ -165,6 +165,8 @@ describe("nodes of the last release and this one", () => {
       for (const expected of [4, 8]) {
         await Promise.all(pages.map(({ room }) => room.push("wave", {})));
         await until(() => heard >= expected && !statuses?.awaitsOthers, "both clients have both");
+        const { own } = statuses ?? {};
+        await until(() => statuses?.own !== own, "a period has passed");
         expect(heard).toBe(expected);
       }
     });

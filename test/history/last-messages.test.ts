@@ -1,0 +1,120 @@
+/** What a room's own clients get of its last messages. */
+
+import { channel } from "simurgh";
+import { describe, expect, it, vi } from "vitest";
+import { z } from "zod";
+import { delay, pass, type RoomClient, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+
+const cluster = useRoomCluster();
+const text = z.object({ text: z.string() });
+const textsOf = (client: RoomClient) => client.payloads("said").map(({ text }) => text);
+
+const plain = channel<{ said: { text: string }; noted: object }>()
+  .history("said", "noted")
+  .state(() => ({}))
+  .join()
+  .action("say", text, (room, said) => room.broadcast("said", said))
+  .action("end", (room) => room.end())
+  .action("sum up", (room) => {
+    room.broadcast("noted", {});
+    for (const text of ["a", "b", "c"]) room.broadcast("said", { text });
+    room.end();
+  })
+  .on("chat", text, (ch, said) => ch.broadcast("said", said))
+  .on("chat and call", async (ch) => {
+    ch.broadcast("said", { text: "first" });
+    await ch.call("say", { text: "second" });
+  })
+  .on("slow", () => delay(300));
+
+async function start() {
+  const [any] = await cluster().startThree(plain);
+  const call = (name: string, text?: string) => settled(owner.endpoint.room("room:1").call(name, { text }));
+  const [owner, first, third] = await cluster().ownerAndOthers(() =>
+    settled(any.endpoint.room("room:1").call("say", { text: "one" })),
+  );
+  const sender = await first.join("room:1", "Sender", { since: "" });
+  const reader = await third.join("room:1", "Reader", { since: "" });
+  return { owner, first, third, sender, reader, call };
+}
+
+describe("before a room's end, its clients get", () => {
+  it("a stored message whose notice is slower than the end", async () => {
+    const { first, sender, reader, call } = await start();
+    void sender.push("chat", { text: "last" }, "once:1");
+    while (cluster().historyDatabase.last("room:1").offset < 2) await pass(0.5);
+    const thaw = first.freeze();
+
+    await call("end");
+    await pass(1_000);
+    thaw();
+    expect([textsOf(reader), reader.order.at(-1)]).toEqual([["last"], "phx_close"]);
+  });
+
+  it("intercepted messages, even if the node needs several turns for them", async () => {
+    const node = await cluster().start(plain.intercept("noted", () => void vi.advanceTimersByTime(20)));
+    const clients = [
+      await node.join("room:1", "A", { since: "" }),
+      await node.join("room:1", "B", { since: "" }),
+    ];
+
+    await settled(node.endpoint.room("room:1").call("sum up"));
+    await pass(100);
+    expect(new Set(clients.map((client) => textsOf(client).join()))).toEqual(new Set(["a,b,c"]));
+  });
+
+  it("what a second handle has asked for, while a handler was running", async () => {
+    const node = await cluster().start(plain.intercept("noted", () => {}));
+    const client = await node.connect("room:1");
+    client.session.clientName = "the-client-with-handles";
+    await client.ask("phx_join", { since: "" });
+    await client.ask("say", { text: "one" });
+
+    void client.push("slow");
+    void client.push("phx_history", { since: "-50", intercepted: true });
+    await pass(10);
+    for (const name of ["end", "say"])
+      await settled(node.endpoint.room("room:1").call(name, { text: "new" }));
+    await pass(1_000);
+    expect(textsOf(client)).toEqual(["one", "one"]);
+  });
+
+  it.each([0, 1, 2, 3, 4, 5, 6, 7, 8])(
+    "its history, if their node freezes %i ms into their join",
+    async (ms) => {
+      const { call } = await start();
+      const node = await cluster().start(plain);
+      const client = await node.connect("room:1", "Late");
+      node.missesMessages = true;
+
+      const joining = client.push("phx_join", { since: "-50" });
+      await pass(ms);
+      const thaw = node.freeze();
+      await call("end");
+      await pass(20);
+      thaw();
+      await settled(joining);
+      await pass(3_000);
+
+      const hasEnteredIt = client.order.includes("phx_close");
+      expect(textsOf(client)).toEqual(hasEnteredIt ? ["one"] : []);
+    },
+  );
+});
+
+describe("a sender's stored events keep their order", () => {
+  it.each([
+    ["a handler, and then an action", ["chat", "say"]],
+    ["a handler that then calls an action", ["chat and call"]],
+  ])("from %s", async (_name, events) => {
+    const { first, sender, reader } = await start();
+    const release = first.holdAppends();
+    for (const [at, event] of events.entries())
+      void sender.push(event, { text: at === 0 ? "first" : "second" }, `once:${at}`);
+    await pass(100);
+
+    release();
+    await pass(100);
+    expect(textsOf(reader)).toEqual(["first", "second"]);
+  });
+});
