@@ -9,7 +9,7 @@ export abstract class HistoryAccess implements ChannelAttachment {
   abstract readonly clientName: string | undefined;
   /** Whether the client has joined with a position that the history could not continue. Known from its `onJoined` on. */
   abstract readonly hasGap: boolean;
-  /** In a room, while the channel's broadcasts are on their way to the store. An action waits for it, so that it doesn't overtake them. */
+  /** In a room, while the channel's broadcasts are on their way to the store. Never rejects. */
   abstract readonly storing: Promise<unknown> | undefined;
 
   /** Reads `since` and the name. */

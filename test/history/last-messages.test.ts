@@ -102,6 +102,71 @@ describe("before a room's end, its clients get", () => {
   );
 });
 
+describe("an action that waits for its channel's broadcast", () => {
+  const counter = channel<{ said: object }>()
+    .history("said")
+    .state(() => ({ added: [] as number[] }))
+    .join()
+    .leave({ afterMs: 0 }, () => {})
+    .action("add", z.object({ n: z.number() }), ({ state }, { n }) => void state.added.push(n))
+    .on("chat", (ch) => ch.broadcast("said", {}))
+    .on("reuse", (ch) => {
+      ch.broadcast("said", {});
+      for (const payload = { n: 1 }; payload.n <= 3; payload.n++) void ch.call("add", payload);
+    })
+    .on("too large", (ch) => {
+      for (const [n, bytes] of [1, 5_000_000].entries()) {
+        ch.broadcast("said", { text: "x".repeat(bytes) });
+        void ch.call("add", { n });
+      }
+    });
+
+  async function open(room = counter) {
+    const node = await cluster().start(room);
+    await node.join("room:1", "Staying");
+    const added = async () => Object(await settled(node.endpoint.room("room:1").state())).added;
+    return { node, client: await node.join("room:1"), added };
+  }
+
+  it.each([
+    ["has the payload of its call", "reuse", [1, 2, 3]],
+    ["keeps its place if a later broadcast is refused", "too large", [0, 1]],
+  ])("%s", async (_name, event, expected) => {
+    const { client, added } = await open();
+    await client.ask(event, {}, "once:1");
+    expect(await added()).toEqual(expected);
+  });
+
+  it("commits before its member leaves", async () => {
+    const { client, added } = await open();
+    void client.push("chat");
+    void client.push("add", { n: 1 });
+    client.session.onClose();
+    await pass(100);
+    expect(await added()).toEqual([1]);
+  });
+
+  it("doesn't wait out an outage of the history", async () => {
+    const { node, client } = await open();
+    node.lacksHistory = true;
+    void client.push("chat");
+    expect((await settled(client.push("add", { n: 1 }), 1_000)).status).toBe("ok");
+  });
+
+  it("commits from terminate, although the node stops", async () => {
+    const { node } = await open(
+      counter.terminate((ch) => {
+        ch.broadcast("said", {});
+        void ch.call("add", { n: 1 });
+      }),
+    );
+    await settled(node.endpoint.stop());
+
+    const next = await cluster().start(counter);
+    expect(await settled(next.endpoint.room("room:1").state())).toEqual({ added: [1, 1] });
+  });
+});
+
 describe("a sender's stored events keep their order", () => {
   it.each([
     ["a handler, and then an action", ["chat", "say"]],

@@ -7,7 +7,19 @@ import { tappedClient } from "../support/clients/tapped-client.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();
-const app = socket().channel("chat:*", channel<{ said: { n: number } }>().history("said").join());
+const chat = channel<{ said: { n: number } }>().history("said");
+const app = socket()
+  .channel(
+    "chat:*",
+    chat.join().on("tell", (ch) => ch.broadcastFrom("said", { n: 0 })),
+  )
+  .channel(
+    "visit:*",
+    chat
+      .state(() => ({}))
+      .join()
+      .action("end", (room) => room.end()),
+  );
 
 it.each([
   ["-1", "late", [4], false],
@@ -55,4 +67,43 @@ it("that joins during a reconnect has missed nothing of what came before", async
   await joined;
 
   expect(await event).toEqual({ recovered: true, count: 1 });
+});
+
+it("is told of what its count has cut off, even if its own message shortens the answer", async () => {
+  const { endpoint, port } = await start({ sockets: { "/socket": app } });
+  const { client, up } = tappedClient<typeof app>(port);
+  const first = client.channel("chat:1");
+  await first.join({ since: "" });
+
+  up.hold("tell");
+  const told = first.push("tell");
+  const later = client.channel("chat:1");
+  const event = new Promise((resolve) => later.onHistory(resolve));
+  await later.join({ since: "-2" });
+  const heard: number[] = [];
+  first.on("said", ({ n }) => heard.push(n));
+  for (const n of [1, 2, 3]) await endpoint.broadcast("chat:1", "said", { n });
+  await until(() => heard.length === 3, "the connection has all messages");
+  up.releaseOne();
+  await told;
+  up.release();
+
+  expect(await event).toEqual({ recovered: false, count: 1 });
+});
+
+it("is told if its room ends before the answer", async () => {
+  const { endpoint, port } = await start({ sockets: { "/socket": app } });
+  const { client, up } = tappedClient<typeof app>(port);
+  await client.channel("visit:1").join({ since: "" });
+
+  const later = client.channel("visit:1");
+  const events: unknown[] = [];
+  later.onHistory((event) => events.push(event));
+  up.hold("phx_history");
+  await later.join({ since: "-50" });
+  await endpoint.broadcast("visit:1", "said", { n: 1 });
+  await endpoint.room("visit:1").call("end");
+
+  await until(() => later.hasEnded, "the room has ended");
+  expect(events).toEqual([{ recovered: false, count: 0 }]);
 });
