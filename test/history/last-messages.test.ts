@@ -153,6 +153,23 @@ describe("an action that waits for its channel's broadcast", () => {
     expect((await settled(client.push("add", { n: 1 }), 1_000)).status).toBe("ok");
   });
 
+  it("commits from outside a callback, although the node stops", async () => {
+    const kept: {
+      broadcast(event: "said", payload: object): void;
+      call(name: "add", payload: { n: number }): unknown;
+    }[] = [];
+    const { node, client } = await open(counter.on("keep", (ch) => void kept.push(ch)));
+    await client.ask("keep", {}, "once:1");
+    node.holdAppends();
+
+    kept[0]?.broadcast("said", {});
+    kept[0]?.call("add", { n: 1 });
+    await settled(node.endpoint.stop());
+
+    const next = await cluster().start(counter);
+    expect(await settled(next.endpoint.room("room:1").state())).toEqual({ added: [1] });
+  });
+
   it("commits from terminate, although the node stops", async () => {
     const { node } = await open(
       counter.terminate((ch) => {

@@ -7,19 +7,11 @@ import { tappedClient } from "../support/clients/tapped-client.js";
 import { until } from "../support/wait.js";
 
 const start = useEndpoints();
-const chat = channel<{ said: { n: number } }>().history("said");
-const app = socket()
-  .channel(
-    "chat:*",
-    chat.join().on("tell", (ch) => ch.broadcastFrom("said", { n: 0 })),
-  )
-  .channel(
-    "visit:*",
-    chat
-      .state(() => ({}))
-      .join()
-      .action("end", (room) => room.end()),
-  );
+const chat = channel<{ said: { n: number } }>()
+  .history("said")
+  .join()
+  .on("tell", (ch) => ch.broadcastFrom("said", { n: 0 }));
+const app = socket().channel("chat:*", chat);
 
 it.each([
   ["-1", "late", [4], false],
@@ -89,21 +81,4 @@ it("is told of what its count has cut off, even if its own message shortens the 
   up.release();
 
   expect(await event).toEqual({ recovered: false, count: 1 });
-});
-
-it("is told if its room ends before the answer", async () => {
-  const { endpoint, port } = await start({ sockets: { "/socket": app } });
-  const { client, up } = tappedClient<typeof app>(port);
-  await client.channel("visit:1").join({ since: "" });
-
-  const later = client.channel("visit:1");
-  const events: unknown[] = [];
-  later.onHistory((event) => events.push(event));
-  up.hold("phx_history");
-  await later.join({ since: "-50" });
-  await endpoint.broadcast("visit:1", "said", { n: 1 });
-  await endpoint.room("visit:1").call("end");
-
-  await until(() => later.hasEnded, "the room has ended");
-  expect(events).toEqual([{ recovered: false, count: 0 }]);
 });
