@@ -40,7 +40,14 @@ export type Line = (Head | Batch | Seal) & { readonly at: number };
 export const EMPTY_BYTES_MAX = 100;
 
 export function encodeLine(at: number, content: Head | Batch | Seal): Buffer {
-  return Buffer.from(`\n${JSON.stringify({ at, ...content })}`);
+  if (!("messages" in content)) return Buffer.from(`\n${JSON.stringify({ at, ...content })}`);
+
+  // Base64 needs no escapes, and looking for them takes a twelfth of a large message's time.
+  const { messages, ...head } = content;
+  const list = messages.map(
+    ([id, data]) => `[${JSON.stringify(id)}${data === undefined ? "" : `,"${data}"`}]`,
+  );
+  return Buffer.from(`\n${JSON.stringify({ at, ...head }).slice(0, -1)},"messages":[${list.join()}]}`);
 }
 
 export function encodeFile(base: Position, batches: readonly Batch[] = []): Buffer {
