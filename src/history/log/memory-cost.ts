@@ -9,7 +9,7 @@ export function topicCost(name: string): number {
 }
 
 /** An entry of a log with its id, also after its payload was dropped. */
-export const entryBytes = 350;
+export const entryBytes = 270;
 
 /** The objects that hold a payload. */
-export const payloadOverheadBytes = 330;
+export const payloadOverheadBytes = 230;

@@ -34,7 +34,7 @@ export interface View {
 }
 
 /** The rooms that have ended in the topics that this node has open, and what that hides. */
-export class EndedRooms {
+export class EndedInstances {
   readonly #context: Context;
   /** The instances and epochs that boundaries have named. Topics without rooms are never loaded. */
   readonly #names = new Map<string, Set<string>>();
