@@ -1,7 +1,7 @@
 /** PostgreSQL as the engine and the store of a cluster, and broadcasts from its transactions. */
 
 export type { PostgresClientOptions } from "./adapters/postgres/connection/access.js";
-export { installSql } from "./adapters/postgres/install-sql.js";
+export { installSql, type SchemaOptions } from "./adapters/postgres/install-sql.js";
 export {
   broadcast,
   broadcastOf,

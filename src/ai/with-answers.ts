@@ -1,4 +1,5 @@
 import { type AnyChannel, type Channel, channelWith } from "../channels/channel-definition.js";
+import { refuseExtra } from "../options/option-checks.js";
 import type { RoomTypes } from "../rooms/room-types.js";
 import { error, type HandlerResult, Reply } from "../shared/result.js";
 import {
@@ -63,7 +64,9 @@ export function withAnswers<Chat extends ChatChannel, Body = never, Metadata = n
     Metadata,
     AnswerRefusal
   >,
+  ...extra: readonly never[]
 ): Chat {
+  refuseExtra("withAnswers", extra[0]);
   const settings = readSettings(options);
 
   // The type of the parameter has checked the state.

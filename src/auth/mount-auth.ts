@@ -1,5 +1,5 @@
 import type { Counters } from "../metrics/counters.js";
-import { invalid, requireList, requireMethod } from "../options/option-checks.js";
+import { invalid, refuseUnset, requireList, requireMethod } from "../options/option-checks.js";
 import { optionTables } from "../options/option-tables.js";
 import { checkNames, readOptions, withInherited } from "../options/read-options.js";
 import type { Clock } from "../shared/clock.js";
@@ -217,6 +217,7 @@ function requireValidSettings(path: string, settings: SocketAuth): void {
   requireMethod(`auth.verifier of ${path}`, verifier, "verify", "a verifier, such as jwt({ … })");
   if (param === "" || cookie === "") throw invalid(`auth of ${path}: param and cookie must not be empty`);
 
+  refuseUnset("socket().auth", settings, ["permissions"], "to permit everything, leave it out");
   const isClaimName = typeof permissions === "string" && permissions !== "";
   if (permissions !== undefined && typeof permissions !== "function" && !isClaimName) {
     throw invalid(`auth.permissions of ${path} must be the name of a claim, or a function`);

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { matches, patternFault } from "../channels/routes.js";
-import { invalid, requireList } from "../options/option-checks.js";
+import { invalid, refuseUnset, requireList } from "../options/option-checks.js";
 import { checkOptionsOf } from "../options/read-options.js";
 import { type ApiAction, actions, requireActions, type ServerCaller } from "./caller.js";
 
@@ -46,6 +46,7 @@ function readKey(name: string, given: string | ApiKey): ServerCaller {
     );
   }
   checkOptionsOf(name, options, { key: true, actions: true, topics: true, events: true });
+  refuseUnset(name, options, ["actions", "topics", "events"], "to allow all, leave it out");
 
   return {
     kind: "server",

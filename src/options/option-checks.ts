@@ -10,6 +10,8 @@ export function invalid(message: string): SimurghError {
   return new SimurghError("endpoint_config_invalid", message);
 }
 
+type MakeError = (message: string) => Error;
+
 /** Throws if the value is not a list. The message does not contain the value, because it may be a secret. */
 export function requireList<T>(name: string, value: readonly T[]): readonly T[] {
   if (Array.isArray(value)) return value;
@@ -22,9 +24,24 @@ export function requireMethod(name: string, value: unknown, method: string, want
 }
 
 /** Throws for options or a callback that follow a function's last parameter. `map` passes an index there, which means nothing. */
-export function refuseExtra(call: string, extra: unknown, error = invalid): void {
+export function refuseExtra(call: string, extra: unknown, error: MakeError = invalid): void {
   if (extra === Object(extra))
     throw error(`${call} has too many arguments: remove those that it would ignore`);
+}
+
+/** Throws for a check that is named but has no value, as after a typo or with an unset variable. Its default would let more through. */
+export function refuseUnset<Options extends object>(
+  group: string,
+  options: Options,
+  names: readonly (keyof Options & string)[],
+  fix: string,
+  error: MakeError = invalid,
+): void {
+  for (const name of names) {
+    const value = options[name];
+    if (name in options && (value === undefined || value === null))
+      throw error(`${group}.${name} is ${value}: ${fix}`);
+  }
 }
 
 /** Why a value is not a whole number in the range, if so. */

@@ -1,5 +1,6 @@
 import type { AttachedChannel } from "../channels/attachment.js";
 import { HandlerContext } from "../channels/handler-context.js";
+import { refuseExtra } from "../options/option-checks.js";
 import { SimurghError } from "../shared/errors.js";
 import type { JsonObject } from "../shared/json.js";
 import { ChannelPresence } from "./channel-presence.js";
@@ -32,7 +33,9 @@ export function presence<Meta extends object = JsonObject, Extra extends object 
 export function presence<Meta extends object = JsonObject, Extra extends object = object>(
   options: AsyncPresenceOptions<Meta, Extra>,
 ): Presence<Meta, Promise<Presences<Meta, Extra>>>;
-export function presence(options: object = {}): object {
+export function presence(options: object = {}, extra?: unknown): object {
+  refuseExtra("presence", extra);
+
   // The overloads check the types of the options.
   return new PresenceDefinition(resolveSettings(options as ErasedOptions));
 }

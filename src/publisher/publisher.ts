@@ -3,6 +3,7 @@ import { givenNamesOf } from "../auth/revocation-names.js";
 import type { ChannelsOf, EventOf, PayloadOf, RoomAt } from "../channels/channel-contract.js";
 import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
 import type { HistoryPage } from "../history/node-history.js";
+import { refuseExtra } from "../options/option-checks.js";
 import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
 import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { callingTask } from "../shared/calling-task.js";
@@ -142,7 +143,10 @@ interface Message {
  * await publisher.broadcast("chat:lobby", "said", { body: "Hello!" });
  * ```
  */
-export function createPublisher<App = AnyApp>(options: PublisherOptions): Publisher<App> {
+export function createPublisher<App = AnyApp>(options: PublisherOptions): Publisher<App>;
+export function createPublisher<App = AnyApp>(options: PublisherOptions, extra?: unknown): Publisher<App> {
+  refuseExtra("createPublisher", extra, (message) => new TypeError(message));
+
   const request = requester(options);
 
   async function broadcastAll(messages: readonly Message[], given: BroadcastOptions = {}): Promise<void> {

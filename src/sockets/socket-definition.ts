@@ -132,14 +132,18 @@ export function socket<Assigns extends object = Readonly<Record<never, never>>>(
   options?: SocketOptions<Assigns>,
 ): Socket<Assigns>;
 export function socket<Assigns extends object>(
-  options: SocketOptions<Assigns> | AuthenticatedSocketOptions<Assigns, boolean> = {},
-  misplaced?: unknown,
+  ...given: [
+    options?: SocketOptions<Assigns> | AuthenticatedSocketOptions<Assigns, boolean> | undefined,
+    misplaced?: unknown,
+  ]
 ): Socket<Assigns> {
+  // Not for `socket(undefined)`, so that a typo cannot open a socket.
+  const [options, misplaced]: typeof given = given.length === 0 ? [{}] : given;
   if (misplaced !== undefined) throw invalid("socket takes one argument: use socket({ auth, connect })");
   if (!options) throw invalid(`socket got ${JSON.stringify(options)}: to admit anyone, use socket()`);
 
   for (const name of ["auth", "connect"] as const) {
-    if (options[name] === undefined || options[name]) continue;
+    if (!(name in Object(options)) || options[name]) continue;
     throw invalid(`socket().${name} is ${JSON.stringify(options[name])}: to admit anyone, leave it out`);
   }
 
@@ -169,18 +173,26 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
 }
 
 /** Where the options belong that could be taken for those of a topic. */
-const SOCKET_OPTIONS = { auth: "auth", verifier: "auth", permissions: "auth", connect: "connect" };
+const PLACES_OF_CHECKS = {
+  auth: "socket({ auth })",
+  verifier: "socket({ auth })",
+  permissions: "socket({ auth })",
+  connect: "socket({ connect })",
+  authorize: ".join(…)",
+  join: ".join(…)",
+  enter: ".join(…)",
+};
 
 /** An assign may have the name of an option, as a list of permissions does, unless it looks like a check of clients. */
 function requireOnlyAssigns(pattern: string, assigns: Readonly<Record<string, unknown>>): void {
   if (isCheck(assigns))
     throw invalid(`the third argument for the topic "${pattern}" must be assigns: check clients in .join(…)`);
 
-  for (const [name, place] of Object.entries(SOCKET_OPTIONS)) {
+  for (const [name, place] of Object.entries(PLACES_OF_CHECKS)) {
     const { verifier, permissions } = Object(assigns[name]);
     if (!isCheck(assigns[name]) && verifier === undefined && !isCheck(permissions)) continue;
 
-    const fix = `use socket({ ${place} }), or give this assign another name`;
+    const fix = `use ${place}, or give this assign another name`;
     throw invalid(`${name} is not an option of the topic "${pattern}": ${fix}`);
   }
 }

@@ -1,3 +1,4 @@
+import { refuseExtra } from "../options/option-checks.js";
 import { checkOptionsOf } from "../options/read-options.js";
 import { stackOf } from "../shared/errors.js";
 import type { LogFields, Logger } from "../shared/logger.js";
@@ -62,7 +63,9 @@ function formatJson(timeMs: number, level: string, message: string, fields?: Log
  * createEndpoint({ sockets: { "/socket": app }, logger: lineLogger({ level: "warn" }) });
  * ```
  */
-export function lineLogger(options: LineLoggerOptions = {}): Logger {
+export function lineLogger(options?: LineLoggerOptions): Logger;
+export function lineLogger(options: LineLoggerOptions = {}, extra?: unknown): Logger {
+  refuseExtra("lineLogger", extra);
   checkOptionsOf("lineLogger()", options, { level: true, format: true, fields: true, write: true });
 
   const format = options.format === "json" ? formatJson : formatLine;

@@ -6,7 +6,7 @@ import {
   type Channel,
   channelWith,
 } from "../channels/channel-definition.js";
-import { invalid } from "../options/option-checks.js";
+import { invalid, refuseExtra } from "../options/option-checks.js";
 import { checkOptionsOf } from "../options/read-options.js";
 import type { ActionCaller, ActionTypes, RoomTypes } from "../rooms/room-types.js";
 import { tooOld } from "../shared/load-package.js";
@@ -67,7 +67,9 @@ export function withDocument<
 >(
   channel: Channel<Sends, Assigns, Params, Joined, Pushes, History>,
   options: DocumentOptions = {},
+  ...extra: readonly never[]
 ): Channel<Sends, Assigns, Params, Joined, Pushes, History, DocumentRoom> {
+  refuseExtra("withDocument", extra[0]);
   checkOptionsOf("withDocument()", options, { load: true, save: true, idleMs: true });
 
   const { callbacks } = channel;

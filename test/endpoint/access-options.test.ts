@@ -20,10 +20,10 @@ import {
   socket,
 } from "../../src/index.js";
 import { jwt } from "../../src/jwt.js";
-import { nats } from "../../src/nats.js";
-import { postgresEngine } from "../../src/postgres.js";
+import { nats, natsStore } from "../../src/nats.js";
+import { broadcastOf, installSql, postgres, postgresEngine, postgresStore } from "../../src/postgres.js";
 import { createPublisher } from "../../src/publisher.js";
-import { redis } from "../../src/redis.js";
+import { redis, redisStore } from "../../src/redis.js";
 import { withDocument } from "../../src/yjs.js";
 import { jsonVerifier, offeredAs } from "../support/auth/json-tokens.js";
 import { bySecret, forge } from "../support/auth/jwts.js";
@@ -149,6 +149,10 @@ describe("the start is refused", () => {
       `${Object.keys(assigns)} is not an option of the topic "${topic}": use socket({ auth }), or give this assign another name`,
       () => call(app.channel, String(topic), channel().join(), assigns),
     ]),
+    ...["authorize", "join", "enter"].map((name): [string, () => unknown] => [
+      `${name} is not an option of the topic "a": use .join(…), or give this assign another name`,
+      () => call(app.channel, "a", channel().join(), { [name]: () => false }),
+    ]),
     ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket(new WithVerifier())],
 
     // Misspelt.
@@ -232,6 +236,8 @@ describe("the start is refused", () => {
     ["redis().prefx is not an option: use prefix", () => call(redis, { prefx: "chat" })],
     ["nats().secrets is not an option: use secret", () => call(nats, { secrets: secret })],
     ["postgresEngine().schemas is not an option: use schema", () => call(postgresEngine, { schemas: "a" })],
+    ["installSql().schemas is not an option: use schema", () => call(installSql, { schemas: "a" })],
+    ["broadcastOf().schemas is not an option: use schema", () => call(broadcastOf, { schemas: "a" })],
     ["fileStore().folders is not an option: use folder", () => call(fileStore, { folders: "a" })],
     ["dns().server is not an option: use servers", () => call(dns, { name: "nodes.example", server: [] })],
     ["gossip().ports is not an option: use port", () => call(gossip, { ports: 1 })],
@@ -252,6 +258,28 @@ describe("the start is refused", () => {
           answer: () => {},
           acceptFiles: () => false,
         }),
+    ],
+
+    // A check without a value, as after a typo or with an unset variable.
+    ["socket got undefined: to admit anyone, use socket()", () => startSocket(undefined)],
+    ["socket().auth is undefined: to admit anyone, leave it out", () => startSocket({ auth: undefined })],
+    [
+      "socket().connect is undefined: to admit anyone, leave it out",
+      () => startSocket({ auth: { verifier }, connect: undefined }),
+    ],
+    [
+      "socket().auth.permissions is undefined: to permit everything, leave it out",
+      () => startAuth({ permissions: undefined }),
+    ],
+    ...["actions", "topics", "events"].map((name): [string, () => unknown] => [
+      `api.keys[0].${name} is undefined: to allow all, leave it out`,
+      () => start({ api: { keys: [{ key: secret, [name]: undefined }] } }),
+    ]),
+    ["jwt().type is undefined: to allow any, leave it out", () => jwt({ secret, type: undefined })],
+    ["jwt().type is null: to allow any, leave it out", () => call(jwt, { secret, type: null })],
+    [
+      "phoenixTokenVerifier().claims is undefined: to accept any data, leave it out",
+      () => call(phoenixTokenVerifier, { tokens, claims: undefined }),
     ],
 
     // Not options at all.
@@ -283,6 +311,10 @@ describe("the start is refused", () => {
     [
       "socket() takes an object of options, not a promise: connect, id, user, auth",
       () => startSocket(Promise.resolve({ auth: { verifier } })),
+    ],
+    [
+      "socket() takes an object of options, not a string: connect, id, user, auth",
+      () => startSocket("/socket"),
     ],
     ["url takes an object of options, not a string: host", () => start({ url: "https://app.example" })],
     ["fileStore() takes an object of options, not a string: folder", () => call(fileStore, "/data")],
@@ -328,13 +360,34 @@ describe("an argument that would be ignored is refused", () => {
     ["phoenixToken", phoenixToken, { secret, salt: "user" }],
     ["memoryStore", memoryStore],
     ["local", local],
+    ["presence", presence, {}],
+    ["lineLogger", lineLogger, {}],
+    ["mesh", mesh, { secret }],
+    ["dns", dns, { name: "nodes.example" }],
+    ["gossip", gossip, {}],
+    ["kubernetes", kubernetes, { service: "a", port: 1, namespace: "a" }],
+    ["redis", redis, {}],
+    ["nats", nats, {}],
+    ["postgresEngine", postgresEngine, {}],
+    ["fileStore", fileStore, {}],
+    ["redisStore", redisStore, {}],
+    ["natsStore", natsStore, {}],
+    ["postgresStore", postgresStore, {}],
+    ["postgres", postgres, {}],
+    ["installSql", installSql, {}],
+    ["broadcastOf", broadcastOf, {}],
+    ["createPublisher", createPublisher, { url: "http://127.0.0.1", key: secret }],
+    ["withDocument", withDocument, channel().join(), {}],
+    ["withAnswers", withAnswers, room.join(), { readUIMessageStream, answer: handler }],
   ])("by %s", (name, target, ...values) => {
     it.each([
       ["options", { auth: { verifier } }],
       ["a check", () => false],
     ])("such as %s", (_kind, extra) => {
       call(target, ...values);
-      expect(() => call(target, ...values, extra)).toThrow(`_invalid: ${name} `);
+      expect(() => call(target, ...values, extra)).toThrow(
+        `${name} ${name === "history" ? "takes only" : "has too many arguments"}`,
+      );
     });
   });
 

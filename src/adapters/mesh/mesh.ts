@@ -4,6 +4,7 @@ import { engineSecrets, warnAboutPaddedSecret } from "../../cluster/engine-secre
 import type { Address, Listener, Network } from "../../cluster/network.js";
 import { formatHostPort } from "../../cluster/node-address.js";
 import type { PubSubAdapter, PubSubHost } from "../../cluster/pubsub-adapter.js";
+import { refuseExtra } from "../../options/option-checks.js";
 import { SimurghError } from "../../shared/errors.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import { createContext, type MeshContext } from "./context.js";
@@ -236,6 +237,9 @@ class Mesh implements MeshAdapter {
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function mesh(options: MeshOptions): MeshAdapter {
+export function mesh(options: MeshOptions): MeshAdapter;
+export function mesh(options: MeshOptions, extra?: unknown): MeshAdapter {
+  refuseExtra("mesh", extra);
+
   return new Mesh(options);
 }

@@ -1,4 +1,5 @@
 import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
+import { refuseExtra } from "../../options/option-checks.js";
 import { BrokerEngine } from "../broker/engine.js";
 import { resolveBrokerOptions } from "../shared/broker-options.js";
 import { type NatsOptions, natsDriver } from "./connection/nats-driver.js";
@@ -15,7 +16,10 @@ import { type NatsOptions, natsDriver } from "./connection/nats-driver.js";
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function nats(options: NatsOptions = {}): PubSubAdapter {
+export function nats(options?: NatsOptions): PubSubAdapter;
+export function nats(options: NatsOptions = {}, extra?: unknown): PubSubAdapter {
+  refuseExtra("nats", extra);
+
   const { servers, client } = options;
   return new BrokerEngine(natsDriver(options), resolveBrokerOptions(options, "nats()", { servers, client }));
 }

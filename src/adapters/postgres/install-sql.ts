@@ -1,4 +1,5 @@
-import { invalid } from "../../options/option-checks.js";
+import { invalid, refuseExtra } from "../../options/option-checks.js";
+import { checkOptionsOf } from "../../options/read-options.js";
 import { engineStatements } from "./engine/engine-sql.js";
 import { readerStatements } from "./outbox/readers-sql.js";
 import { publicationsSql, publishedFix, publishedWarning } from "./publications.js";
@@ -18,6 +19,18 @@ export function requireSchema(name: string): string {
   throw invalid(`schema must contain only lowercase letters, digits and _, not ${JSON.stringify(name)}`);
 }
 
+/** Options of `installSql` and `broadcastOf`. */
+export interface SchemaOptions {
+  /** Default: `simurgh`. */
+  readonly schema?: string;
+}
+
+/** Throws `endpoint_config_invalid`. */
+export function readSchema(group: string, options: SchemaOptions): string {
+  checkOptionsOf(group, options, { schema: true });
+  return requireSchema(options.schema ?? defaultSchema);
+}
+
 /**
  * SQL that installs the engine, the store and the outbox, or updates them. It keeps their data, and can run while nodes and transactions
  * use them. Pass it to your migrations, or run `simurgh postgres`.
@@ -30,8 +43,11 @@ export function requireSchema(name: string): string {
  * await writeFile("migrations/0007-simurgh.sql", installSql());
  * ```
  */
-export function installSql({ schema: given = defaultSchema }: { readonly schema?: string } = {}): string {
-  const schema = requireSchema(given);
+export function installSql(options?: SchemaOptions): string;
+export function installSql(options: SchemaOptions = {}, extra?: unknown): string {
+  refuseExtra("installSql", extra);
+
+  const schema = readSchema("installSql()", options);
 
   return `-- The engine, the store and the outbox of Simurgh. Run it as the owner of the database. It can be run again.
 -- It is one statement, so that other sessions never see half of an installation.

@@ -1,4 +1,5 @@
 import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
+import { refuseExtra } from "../../options/option-checks.js";
 import { BrokerEngine } from "../broker/engine.js";
 import { type BrokerOptions, resolveBrokerOptions } from "../shared/broker-options.js";
 import { PostgresDriver } from "./engine/postgres-driver.js";
@@ -25,7 +26,10 @@ export interface PostgresEngineOptions extends PostgresStoreOptions, BrokerOptio
  * createEndpoint({ sockets: { "/socket": app }, pubsub, store: postgresStore(database) });
  * ```
  */
-export function postgresEngine(options: PostgresEngineOptions = {}): PubSubAdapter {
+export function postgresEngine(options?: PostgresEngineOptions): PubSubAdapter;
+export function postgresEngine(options: PostgresEngineOptions = {}, extra?: unknown): PubSubAdapter {
+  refuseExtra("postgresEngine", extra);
+
   const { url, client, schema = defaultSchema, createTables = false } = options;
   const database = { url, client, schema: requireSchema(schema), createTables };
 

@@ -1,5 +1,6 @@
 import { storesBehindEngines } from "../../cluster/engine-secrets.js";
 import type { PubSubAdapter } from "../../cluster/pubsub-adapter.js";
+import { refuseExtra } from "../../options/option-checks.js";
 import { BrokerEngine } from "../broker/engine.js";
 import { resolveBrokerOptions } from "../shared/broker-options.js";
 import { parseServers, type RedisOptions, redisDriver } from "./connection/redis-driver.js";
@@ -17,7 +18,10 @@ import { redisStore } from "./store/redis-store.js";
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function redis(options: RedisOptions = {}): PubSubAdapter {
+export function redis(options?: RedisOptions): PubSubAdapter;
+export function redis(options: RedisOptions = {}, extra?: unknown): PubSubAdapter {
+  refuseExtra("redis", extra);
+
   const { url, client } = options;
   const driver = redisDriver(parseServers(options));
   const settings = resolveBrokerOptions(options, "redis()", { url, client });

@@ -1,4 +1,5 @@
 import type { JwtOptions } from "../../options/jwt-options.js";
+import { refuseUnset } from "../../options/option-checks.js";
 import { tokenTables } from "../../options/option-tables.js";
 import { readOptions } from "../../options/read-options.js";
 import { invalidOption } from "../token.js";
@@ -20,11 +21,8 @@ export function readRules(options: JwtOptions) {
   // A public issuer signs tokens for many audiences with the keys of one URL.
   if (jwksUrl !== undefined && (issuer === undefined || audience === undefined))
     throw invalidOption("jwksUrl requires issuer and audience; false allows any");
-  // An unset variable would turn the check off.
-  for (const name of ["issuer", "audience"] as const) {
-    if (name in options && known[name] === undefined)
-      throw invalidOption(`jwt().${name} is ${options[name]}: set it, or pass false to allow any`);
-  }
+  refuseUnset("jwt()", options, ["issuer", "audience"], "set it, or pass false to allow any", invalidOption);
+  refuseUnset("jwt()", options, ["type"], "to allow any, leave it out", invalidOption);
   if (!Number.isFinite(clockToleranceS) || clockToleranceS < 0)
     throw invalidOption("clockToleranceS must be a number of at least 0");
 

@@ -1,4 +1,4 @@
-import { refuseExtra } from "../../options/option-checks.js";
+import { refuseExtra, refuseUnset } from "../../options/option-checks.js";
 import { tokenTables } from "../../options/option-tables.js";
 import { checkNames } from "../../options/read-options.js";
 import { isRecord, type Json, readId } from "../../shared/json.js";
@@ -27,6 +27,13 @@ export function phoenixTokenVerifier(options: PhoenixTokenVerifierOptions): Toke
 export function phoenixTokenVerifier(options: PhoenixTokenVerifierOptions, extra?: unknown): TokenVerifier {
   refuseExtra("phoenixTokenVerifier", extra, invalidOption);
   checkNames(tokenTables.phoenixTokenVerifier, options, { error: invalidOption });
+  refuseUnset(
+    "phoenixTokenVerifier()",
+    options,
+    ["claims"],
+    "to accept any data, leave it out",
+    invalidOption,
+  );
 
   const { tokens, claims = defaultClaims, maxAgeSeconds } = options;
   if (typeof tokens?.verify !== "function")

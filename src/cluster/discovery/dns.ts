@@ -1,6 +1,7 @@
 import { Resolver } from "node:dns/promises";
 import { isIP, isIPv4 } from "node:net";
 import { networkInterfaces } from "node:os";
+import { refuseExtra } from "../../options/option-checks.js";
 import { checkOptionsOf, readOptions } from "../../options/read-options.js";
 import type { Logger } from "../../shared/logger.js";
 import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
@@ -127,7 +128,9 @@ function checkServers(servers: readonly string[] | undefined): void {
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function dns(options: DnsOptions): DiscoveryStrategy {
+export function dns(options: DnsOptions): DiscoveryStrategy;
+export function dns(options: DnsOptions, extra?: unknown): DiscoveryStrategy {
+  refuseExtra("dns", extra, invalidDiscovery);
   checkOptionsOf("dns()", options, { name: true, port: true, servers: true, timing: true }, invalidDiscovery);
 
   const { name, port } = options;

@@ -2,6 +2,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { isIPv4 } from "node:net";
+import { refuseExtra } from "../../options/option-checks.js";
 import { checkOptionsOf, readOptions } from "../../options/read-options.js";
 import type { Cancel } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
@@ -123,7 +124,9 @@ function join(socket: Socket, networkInterface: string | undefined): void {
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function gossip(options: GossipOptions = {}): DiscoveryStrategy {
+export function gossip(options?: GossipOptions): DiscoveryStrategy;
+export function gossip(options: GossipOptions = {}, extra?: unknown): DiscoveryStrategy {
+  refuseExtra("gossip", extra, invalidDiscovery);
   checkOptionsOf("gossip()", options, { port: true, timing: true }, invalidDiscovery);
 
   const { port = 45_893, timing: given } = options;

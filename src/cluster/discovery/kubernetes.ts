@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { refuseExtra } from "../../options/option-checks.js";
 import { checkOptionsOf } from "../../options/read-options.js";
 import { SimurghError } from "../../shared/errors.js";
 import { invalidDiscovery, portNumber } from "./check.js";
@@ -37,7 +38,9 @@ function checkedLabel(option: string, value: string): string {
  * createEndpoint({ sockets: { "/socket": app }, pubsub });
  * ```
  */
-export function kubernetes(options: KubernetesOptions): DiscoveryStrategy {
+export function kubernetes(options: KubernetesOptions): DiscoveryStrategy;
+export function kubernetes(options: KubernetesOptions, extra?: unknown): DiscoveryStrategy {
+  refuseExtra("kubernetes", extra, invalidDiscovery);
   checkOptionsOf("kubernetes()", options, { service: true, port: true, namespace: true }, invalidDiscovery);
 
   const { service, port, namespace } = options;

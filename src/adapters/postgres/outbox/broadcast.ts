@@ -1,7 +1,8 @@
 import type { EventOf, PayloadOf } from "../../../channels/channel-contract.js";
 import { toObjectJson } from "../../../channels/delivery/payload.js";
+import { refuseExtra } from "../../../options/option-checks.js";
 import { SimurghError } from "../../../shared/errors.js";
-import { defaultSchema, requireSchema } from "../install-sql.js";
+import { readSchema, type SchemaOptions } from "../install-sql.js";
 
 /** A transaction, as a library passes it to the application. A client or a pool works as well. */
 export type Transaction =
@@ -111,13 +112,15 @@ export type TypedTransactionBroadcast<App> = <
  * }
  * ```
  */
-export function broadcastOf<App>({
-  schema = defaultSchema,
-}: {
-  readonly schema?: string;
-} = {}): TypedTransactionBroadcast<App> {
-  const checked = requireSchema(schema);
-  return (tx, topic, event, payload) => send(tx, checked, topic, event, payload);
+export function broadcastOf<App>(options?: SchemaOptions): TypedTransactionBroadcast<App>;
+export function broadcastOf<App>(
+  options: SchemaOptions = {},
+  extra?: unknown,
+): TypedTransactionBroadcast<App> {
+  refuseExtra("broadcastOf", extra);
+
+  const schema = readSchema("broadcastOf()", options);
+  return (tx, topic, event, payload) => send(tx, schema, topic, event, payload);
 }
 
 /**

@@ -6,7 +6,7 @@ import type {
   OutboxRelay,
   OutboxStats,
 } from "../../../endpoint/outbox-relay.js";
-import { option } from "../../../options/option-checks.js";
+import { option, refuseExtra } from "../../../options/option-checks.js";
 import { readOptions } from "../../../options/read-options.js";
 import type { Clock } from "../../../shared/clock.js";
 import { SimurghError } from "../../../shared/errors.js";
@@ -319,6 +319,9 @@ class PostgresRelay implements OutboxRelay {
  * createEndpoint({ sockets: { "/socket": app }, outbox });
  * ```
  */
-export function postgres(options: PostgresOptions = {}): OutboxRelay {
+export function postgres(options?: PostgresOptions): OutboxRelay;
+export function postgres(options: PostgresOptions = {}, extra?: unknown): OutboxRelay {
+  refuseExtra("postgres", extra);
+
   return new PostgresRelay(options);
 }

@@ -1,5 +1,5 @@
 import { PolledHistory } from "../../../history/stored/polled-history.js";
-import { option } from "../../../options/option-checks.js";
+import { option, refuseExtra } from "../../../options/option-checks.js";
 import { readOptions } from "../../../options/read-options.js";
 import type { Store } from "../../../rooms/store.js";
 import { brokerPrefix } from "../../shared/broker-options.js";
@@ -48,7 +48,10 @@ const defaults = {
  * createEndpoint({ sockets: { "/socket": app }, store });
  * ```
  */
-export function postgresStore(options: PostgresStoreOptions = {}): Store {
+export function postgresStore(options?: PostgresStoreOptions): Store;
+export function postgresStore(options: PostgresStoreOptions = {}, extra?: unknown): Store {
+  refuseExtra("postgresStore", extra);
+
   const settings = readOptions({ group: "postgresStore()", defaults }, options);
   requireSchema(settings.schema);
   requirePrefix(settings.prefix);

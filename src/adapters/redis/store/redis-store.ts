@@ -1,3 +1,4 @@
+import { refuseExtra } from "../../../options/option-checks.js";
 import { checkNames } from "../../../options/read-options.js";
 import type { Store } from "../../../rooms/store.js";
 import { brokerPrefix, resolveBrokerOptions } from "../../shared/broker-options.js";
@@ -34,7 +35,10 @@ export interface RedisStoreOptions extends Pick<RedisOptions, "url" | "client" |
  * createEndpoint({ sockets: { "/socket": app }, store });
  * ```
  */
-export function redisStore(options: RedisStoreOptions = {}): Store {
+export function redisStore(options?: RedisStoreOptions): Store;
+export function redisStore(options: RedisStoreOptions = {}, extra?: unknown): Store {
+  refuseExtra("redisStore", extra);
+
   const { url, client, prefix = brokerPrefix, idlePeriodMs = 0 } = options;
   checkNames({ group: "redisStore()", defaults: { url, client, prefix, idlePeriodMs } }, options);
   requirePrefix(prefix);
