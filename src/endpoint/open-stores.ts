@@ -4,7 +4,7 @@ import type { StoreClaim } from "../rooms/storage/store-claim.js";
 import type { Store } from "../rooms/store.js";
 import { reconnectPauseMs } from "../shared/backoff.js";
 import type { Clock } from "../shared/clock.js";
-import { isStoreUnreachable, plainMessageOf } from "../shared/errors.js";
+import { isStoreUnreachable, plainMessageOf, SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
@@ -74,6 +74,27 @@ export function claimLook(
     },
     async closeStore() {},
   };
+}
+
+/** For a node whose engine would open the history of this store. Rejects with `store_unusable` unless the claim lets it in. */
+export async function checkClaimBehindEngine(
+  store: Store,
+  claim: StoreClaim,
+  { clock, logger }: Pick<StoreContext, "clock" | "logger">,
+): Promise<void> {
+  const rooms = await store.rooms({ clock, logger, logMs: LOG_MS }).catch((cause: unknown) => {
+    if (isStoreUnreachable(cause)) throw cause;
+
+    const what =
+      "a store keeps its history on this engine's server, and this node can't read which cluster it belongs to";
+    const fix =
+      "For another environment, use another --prefix. A node of that cluster needs its store and its secret";
+    throw new SimurghError("store_unusable", `${what}. ${fix}. The cause: ${plainMessageOf(cause)}`, {
+      cause,
+    });
+  });
+
+  await claim.check(withTimeouts(rooms, clock, CLAIM_REQUEST_MS)).finally(() => rooms.close());
 }
 
 /** Opens the store for all its users, or for none. So it can be called again after it has rejected. */

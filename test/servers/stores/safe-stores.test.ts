@@ -1,8 +1,12 @@
 /** A seat is never sold twice because nobody named a store, or because another cluster uses the same one. */
 
+import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
+import { createClient } from "redis";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { createDatabase, dumpDatabase, psql } from "../../support/postgres/postgres.js";
 import { descendants, fixture, main, runSimurgh, startProgram } from "../../support/program.js";
@@ -143,26 +147,70 @@ for (const store of lastingStores) {
   );
 }
 
-it.skipIf(requireServer("redis-server").missing)(
-  "Redis as the engine of a node without a secret doesn't open the history of a claimed store",
-  async () => {
-    const server = await (lastingStores.find(({ name }) => name === "redis") ?? expect.fail()).start();
-    onTestFinished(() => server.end());
-    const laptop = { ...historyOnly, SIMURGH_ENGINE: "redis", REDIS_URL: server.address };
-    const resultOf = async (env: NodeJS.ProcessEnv) => {
-      const { result, stop } = await start(node, { ...laptop, ...env });
-      await stop();
-      return result;
-    };
+describe.skipIf(requireServer("redis-server").missing)(
+  "Redis as the engine of a node without a secret",
+  () => {
+    const production = { SIMURGH_STORE: "redis", SIMURGH_SECRET: PRODUCTION };
 
-    expect(await resultOf({})).toBe("started");
-    expect(await resultOf({ SIMURGH_STORE: "redis", SIMURGH_SECRET: PRODUCTION })).toBe("started");
+    async function startServer() {
+      const server = await (lastingStores.find(({ name }) => name === "redis") ?? expect.fail()).start();
+      onTestFinished(() => server.end());
 
-    expect(await resultOf({})).toEqual(isRefused);
-    expect(await resultOf({ SIMURGH_STORE: "files" })).toEqual(isRefused);
-    // These have other keys.
-    expect(await resultOf({ SIMURGH_SECRET: OTHER })).toBe("started");
-    expect(await resultOf({ SIMURGH_PREFIX: "laptop" })).toBe("started");
+      const resultOf = async (env: NodeJS.ProcessEnv) => {
+        const laptop = { ...historyOnly, SIMURGH_ENGINE: "redis", REDIS_URL: server.address };
+        const { result, stop } = await start(node, { ...laptop, ...env });
+        await stop();
+        return result;
+      };
+      return { url: new URL(server.address), resultOf };
+    }
+
+    it("doesn't open the history of a claimed store", async () => {
+      const { resultOf } = await startServer();
+
+      expect(await resultOf({})).toBe("started");
+      expect(await resultOf(production)).toBe("started");
+
+      expect(await resultOf({})).toEqual(isRefused);
+      expect(await resultOf({ SIMURGH_STORE: "files" })).toEqual(isRefused);
+      // These have other keys.
+      expect(await resultOf({ SIMURGH_SECRET: OTHER })).toBe("started");
+      expect(await resultOf({ SIMURGH_PREFIX: "laptop" })).toBe("started");
+    });
+
+    it("doesn't either if its user has only an engine's permissions, and can't read the claim", async () => {
+      const { url, resultOf } = await startServer();
+      const admin = await createClient({ url: url.href }).connect();
+      const rules =
+        "~simurgh:* &simurgh:* -@all +@connection +@pubsub +role +@read +@write +@scripting +time +info";
+      await admin.sendCommand(["ACL", "SETUSER", "app", "on", ">secret", ...rules.split(" ")]);
+      admin.destroy();
+      const laptop = { REDIS_URL: `redis://app:secret@${url.host}` };
+
+      expect(await resultOf(laptop)).toBe("started");
+      expect(await resultOf(production)).toBe("started");
+      expect(await resultOf(laptop)).toMatch(
+        /^store_unusable: .* keeps its history on this engine's server.*another --prefix/,
+      );
+    });
+
+    it("doesn't either if its first connection fails", async () => {
+      const { url, resultOf } = await startServer();
+      await resultOf(production);
+
+      let hasFailed = false;
+      const proxy = createServer((client) => {
+        if (hasFailed) pipeline(client, connect(Number(url.port), url.hostname), client, () => {});
+        else client.destroy();
+        hasFailed = true;
+      }).listen(0, "127.0.0.1");
+      onTestFinished(() => void proxy.close());
+      await once(proxy, "listening");
+
+      expect(await resultOf({ REDIS_URL: `redis://127.0.0.1:${Object(proxy.address()).port}` })).toEqual(
+        isRefused,
+      );
+    });
   },
 );
 
