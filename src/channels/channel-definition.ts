@@ -827,7 +827,7 @@ function withSchema(call: string, rest: SchemaAndHandler): SchemaHandler {
   refuseExtra(call, rest.at(2));
 
   const [schema, handle] = rest.length === 2 ? rest : [undefined, rest[0]];
-  if (schema !== undefined && !isSchema(schema)) throw notSchema(call);
+  if (rest.length === 2 && !isSchema(schema)) throw notSchema(call);
   return { schema, handle: requireHandler(call, handle) };
 }
 

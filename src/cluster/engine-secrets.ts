@@ -5,8 +5,8 @@ import type { PubSubAdapter } from "./pubsub-adapter.js";
 /** The secrets that each built-in engine was given, its own first. They are no property of the engine, which an application may log. */
 export const engineSecrets = new WeakMap<PubSubAdapter, readonly string[]>();
 
-/** Looks for a store whose history an engine would share, because no secret keeps their keys apart. Rejects with `store_unusable`. */
-export const storesBehindEngines = new WeakMap<PubSubAdapter, () => Promise<Store | undefined>>();
+/** The store whose history an engine would share, because no secret keeps their keys apart. */
+export const storesBehindEngines = new WeakMap<PubSubAdapter, Store>();
 
 /** A pasted line break is the usual cause. The secret isn't trimmed, because running nodes may use it as it is. */
 export function warnAboutPaddedSecret(engine: string, secrets: readonly string[], logger: Logger): void {

@@ -13,7 +13,7 @@ import { Ids } from "../rooms/room-context.js";
 import { StoreClaim } from "../rooms/storage/store-claim.js";
 import type { Store } from "../rooms/store.js";
 import { HistoryPeers, type HistoryPlace } from "./history-peers.js";
-import { checkClaimBehindEngine, identifyStore, type StoreUser } from "./open-stores.js";
+import { claimLook, identifyStore, type StoreUser } from "./open-stores.js";
 import type { NodeOutbox } from "./outbox-node.js";
 
 /** These stores reach no further than one machine, so a server that can keep the history wins over them. */
@@ -113,28 +113,22 @@ export class HistoryNode implements StoreUser {
     if (opened !== undefined) return opened;
     if (adapter.history === undefined) return this.#openLocal();
 
-    // Already now, so that the engine of a refused node doesn't start. If the server fails, that start reports it.
-    await this.#checkStoreBehind(
-      await storesBehindEngines
-        .get(adapter)?.()
-        .catch(() => undefined),
-    );
+    await this.#checkClaimBehindEngine();
     return undefined;
   }
 
   /** Otherwise, a laptop that names only production's engine would read and write the history of its store. */
-  async #checkStoreBehind(store: Store | undefined): Promise<void> {
-    const { claimIds, random, logger } = this.#context;
+  async #checkClaimBehindEngine(): Promise<void> {
+    const { adapter, claimIds, random, logger } = this.#context;
+    const store = storesBehindEngines.get(adapter);
     if (store === undefined || claimIds === undefined) return;
 
     const claim = new StoreClaim({ store, claimIds, ids: new Ids(random), logger });
-    await checkClaimBehindEngine(store, claim, this.#context);
+    await claimLook(store, claim, this.#context).openStore();
   }
 
   async #openLate(): Promise<Opened | undefined> {
     const { adapter, limits } = this.#context;
-    await this.#checkStoreBehind(await storesBehindEngines.get(adapter)?.());
-
     const ofEngine = await adapter.history?.(this.#history.listener, limits);
 
     return ofEngine

@@ -3,7 +3,7 @@ import { isToken, liveToken, type Verifying } from "../auth/token-life.js";
 import { matchesForUser } from "../auth/user-patterns.js";
 import { isServerEvent } from "../channels/reserved-events.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
-import { requireList } from "../options/option-checks.js";
+import { refuseUnset, requireList } from "../options/option-checks.js";
 import { checkOptionsOf } from "../options/read-options.js";
 import { callAndReport } from "../shared/error-hook.js";
 import { isTrue, type MaybePromise, meansNo } from "../shared/result.js";
@@ -91,6 +91,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
       callAndReport(core.reportError, { kind: "api", topic, event, user: token?.subject }, question);
 
     ask(() => checkOptionsOf("authorize", rights, RIGHTS));
+    ask(() => refuseUnset("authorize", rights, ["events", "limitHistory"], "for the default, leave it out"));
     const limiter = limiters.of(user);
     const actions = ask(() => requireActions("authorize.actions", rights.actions));
     const allowsTopic = ask(() => compileRule("authorize.topics", rights.topics, user));

@@ -10,8 +10,6 @@ export function invalid(message: string): SimurghError {
   return new SimurghError("endpoint_config_invalid", message);
 }
 
-type MakeError = (message: string) => Error;
-
 /** Throws if the value is not a list. The message does not contain the value, because it may be a secret. */
 export function requireList<T>(name: string, value: readonly T[]): readonly T[] {
   if (Array.isArray(value)) return value;
@@ -24,7 +22,7 @@ export function requireMethod(name: string, value: unknown, method: string, want
 }
 
 /** Throws for options or a callback that follow a function's last parameter. `map` passes an index there, which means nothing. */
-export function refuseExtra(call: string, extra: unknown, error: MakeError = invalid): void {
+export function refuseExtra(call: string, extra: unknown, error = invalid): void {
   if (extra === Object(extra))
     throw error(`${call} has too many arguments: remove those that it would ignore`);
 }
@@ -35,7 +33,7 @@ export function refuseUnset<Options extends object>(
   options: Options,
   names: readonly (keyof Options & string)[],
   fix: string,
-  error: MakeError = invalid,
+  error = invalid,
 ): void {
   for (const name of names) {
     const value = options[name];

@@ -35,6 +35,9 @@ export function readOptions<Options extends object>(
   return options;
 }
 
+/** In the wrong place, these are a mistake even without a value. */
+const CHECKS = ["auth", "verifier", "permissions", "connect", "authorize"];
+
 /** Throws for names that are not in the table: an ignored option may be the one that was meant to keep strangers out. */
 export function checkNames(table: OptionTable<object>, given: unknown, reading: Reading = {}): void {
   const { path, error = invalid } = reading;
@@ -46,7 +49,8 @@ export function checkNames(table: OptionTable<object>, given: unknown, reading: 
   }
 
   for (const [name, value] of Object.entries(given)) {
-    if (value === undefined || Object.hasOwn(table.defaults, name)) continue;
+    if (Object.hasOwn(table.defaults, name)) continue;
+    if (value === undefined && !CHECKS.includes(name)) continue;
     throw error(`${placeOf(table, name, path)} is not an option: use ${suggestionFor(table, name, path)}`);
   }
 }

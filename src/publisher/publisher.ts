@@ -3,7 +3,6 @@ import { givenNamesOf } from "../auth/revocation-names.js";
 import type { ChannelsOf, EventOf, PayloadOf, RoomAt } from "../channels/channel-contract.js";
 import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
 import type { HistoryPage } from "../history/node-history.js";
-import { refuseExtra } from "../options/option-checks.js";
 import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
 import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { callingTask } from "../shared/calling-task.js";
@@ -145,7 +144,8 @@ interface Message {
  */
 export function createPublisher<App = AnyApp>(options: PublisherOptions): Publisher<App>;
 export function createPublisher<App = AnyApp>(options: PublisherOptions, extra?: unknown): Publisher<App> {
-  refuseExtra("createPublisher", extra, (message) => new TypeError(message));
+  if (extra === Object(extra))
+    throw new TypeError("createPublisher has too many arguments: put all options into the first");
 
   const request = requester(options);
 

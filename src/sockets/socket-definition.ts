@@ -2,7 +2,7 @@ import type { SocketAuth } from "../auth/auth-options.js";
 import type { VerifiedToken } from "../auth/token.js";
 import type { AnyChannel, RouteTarget } from "../channels/channel-definition.js";
 import { phx } from "../channels/protocol/message.js";
-import { patternFault } from "../channels/routes.js";
+import { matches, patternFault } from "../channels/routes.js";
 import { invalid, refuseExtra } from "../options/option-checks.js";
 import { withInherited } from "../options/read-options.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
@@ -46,7 +46,7 @@ interface CommonSocketOptions<Assigns extends object, Request> {
 
 /** Options of a socket that does not verify tokens. */
 export interface SocketOptions<Assigns extends object> extends CommonSocketOptions<Assigns, ConnectRequest> {
-  readonly auth?: undefined;
+  readonly auth?: never;
 }
 
 /** Options of a socket that verifies the token of each client. */
@@ -89,7 +89,8 @@ export interface Socket<Assigns extends object, Channels = Readonly<Record<never
 
   /**
    * Routes topics to a channel. In `chat:*` the `*` matches any rest; it must be the last character. The first pattern that
-   * matches is used. `assigns` override those of the socket. Throws `endpoint_config_invalid` for an invalid pattern.
+   * matches is used. `assigns` override those of the socket. Throws `endpoint_config_invalid` for a pattern that is invalid,
+   * or that an earlier one hides.
    *
    * @example
    * ```ts
@@ -167,9 +168,20 @@ function withRoutes<Assigns extends object, Channels>(parts: AnySocket): Socket<
       requireOnlyAssigns(pattern, Object(assigns));
 
       const target = { callbacks: callbacksOf(pattern, channel), assigns: assigns ?? {} };
+      requireReachable(pattern, parts.routes);
       return withRoutes({ ...parts, routes: [...parts.routes, [pattern, target]] });
     },
   };
+}
+
+/** Otherwise, the earlier channel would admit the clients that this one is meant to check. */
+function requireReachable(pattern: string, routes: AnySocket["routes"]): void {
+  const [earlier] = routes.find(([other]) => matches(other, pattern)) ?? [];
+  if (earlier === undefined) return;
+
+  throw invalid(
+    `topic "${pattern}" would never reach its channel, because "${earlier}" matches first: swap them, or remove one`,
+  );
 }
 
 /** Where the options belong that could be taken for those of a topic. */

@@ -119,9 +119,9 @@ describe("the AsyncAPI document of an application", () => {
     expect(document.channels["room:*"]).toMatchObject({ messages: { plain: { payload: {} } } });
   });
 
-  it("adds the path to channel names if there are several sockets, and omits unreachable channels", () => {
+  it("adds the path to channel names if there are several sockets", () => {
     const { document } = describeSockets({
-      "/users": socket().channel("room:*", lobby).channel("room:1", lobby),
+      "/users": socket().channel("room:*", lobby),
       "/admins": socket().channel("room:*", lobby),
     });
     expect(Object.keys(document.channels)).toEqual(["/users room:*", "/admins room:*"]);

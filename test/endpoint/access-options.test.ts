@@ -155,6 +155,17 @@ describe("the start is refused", () => {
     ]),
     ["socket().verifier is not an option: use socket().auth.verifier", () => startSocket(new WithVerifier())],
 
+    ...[
+      ["room:*", "room:staff"],
+      ["room:*", "room:staff:*"],
+      ["room:*", "room:*"],
+      ["staff", "staff"],
+      ["*", "staff"],
+    ].map(([earlier = "", later = ""]): [string, () => unknown] => [
+      `topic "${later}" would never reach its channel, because "${earlier}" matches first: swap them, or remove one`,
+      () => socket().channel(earlier, channel().join()).channel(later, channel().join()),
+    ]),
+
     // Misspelt.
     [
       "socket().auth.permission is not an option: use permissions",
@@ -275,6 +286,19 @@ describe("the start is refused", () => {
       `api.keys[0].${name} is undefined: to allow all, leave it out`,
       () => start({ api: { keys: [{ key: secret, [name]: undefined }] } }),
     ]),
+    [
+      "socket().verifier is not an option: use socket().auth.verifier",
+      () => startSocket({ verifier: undefined }),
+    ],
+    ['sockets["/socket"].auth is not an option: use socket().auth', () => mount({ auth: undefined })],
+    [
+      "auth.verifier is not an option: use socket().auth.verifier",
+      () => start({ auth: { verifier: undefined } }),
+    ],
+    [
+      "the schema of join is not a Standard Schema: use one of zod, valibot or arktype",
+      () => call(channel().join.bind(channel()), undefined, () => {}),
+    ],
     ["jwt().type is undefined: to allow any, leave it out", () => jwt({ secret, type: undefined })],
     ["jwt().type is null: to allow any, leave it out", () => call(jwt, { secret, type: null })],
     [
@@ -404,6 +428,16 @@ describe("an argument that would be ignored is refused", () => {
   });
 });
 
+it.each([
+  ["room:staff", "room:*"],
+  ["room:", "room:*"],
+  ["room:staff:*", "room:*"],
+  ["room:*", "room"],
+  ["room:*", "*"],
+])("the pattern %s may come before %s", (earlier, later) => {
+  expect(socket().channel(earlier, channel().join()).channel(later, channel().join()).routes).toHaveLength(2);
+});
+
 it("an assign may have the name of an option if it can't be that option", async () => {
   const assigns = { auth: { permissions: ["read"] }, verifier: "ada", permissions: ["read"], connect: true };
   const { port } = await mount({ socket: call(app.channel, "a", channel().join(), assigns) });
@@ -446,6 +480,9 @@ describe("the rights of authorize", () => {
   it.each<[string, number, unknown, string?]>([
     ["error(…)", 401, error()],
     ["a misspelt field", 500, { ...rights, token, event: [] }],
+    ["events that are undefined", 500, { ...rights, token, events: undefined }],
+    ["events that are null", 500, { ...rights, token, events: null }],
+    ["limitHistory that is undefined", 500, { ...rights, token, limitHistory: undefined }],
     ["a JSON Web Token that is too old", 401, rights, jwtOf({ sub: "ada", iat: 1_000 })],
     [
       "the same, with anonymous: true",

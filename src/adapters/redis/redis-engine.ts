@@ -4,7 +4,6 @@ import { refuseExtra } from "../../options/option-checks.js";
 import { BrokerEngine } from "../broker/engine.js";
 import { resolveBrokerOptions } from "../shared/broker-options.js";
 import { parseServers, type RedisOptions, redisDriver } from "./connection/redis-driver.js";
-import { isHistoryMarked } from "./store/history-mark.js";
 import { redisStore } from "./store/redis-store.js";
 
 /**
@@ -24,14 +23,14 @@ export function redis(options: RedisOptions = {}, extra?: unknown): PubSubAdapte
   refuseExtra("redis", extra);
 
   const { url, client } = options;
-  const servers = parseServers(options);
+  const driver = redisDriver(parseServers(options));
   const settings = resolveBrokerOptions(options, "redis()", { url, client });
-  const engine = new BrokerEngine(redisDriver(servers), settings);
+  const engine = new BrokerEngine(driver, settings);
 
   if (settings.secret === undefined)
-    storesBehindEngines.set(engine, async () => {
-      if (!(await isHistoryMarked(servers, settings))) return undefined;
-      return redisStore({ ...(url && { url }), ...(client && { client }), prefix: settings.prefix });
-    });
+    storesBehindEngines.set(
+      engine,
+      redisStore({ ...(url && { url }), ...(client && { client }), prefix: settings.prefix }),
+    );
   return engine;
 }

@@ -65,15 +65,12 @@ export function asyncApi({ title, mounts, onUnknown }: AsyncApiSource) {
   const servers: Record<string, object> = {};
   const channels: Record<string, object> = {};
   const operations: Record<string, object> = {};
-  for (const { path, websocket, longpoll, socket, routes } of mounts) {
+  for (const { path, websocket, longpoll, socket } of mounts) {
     const pathname = path + (websocket ?? longpoll)?.path;
     const variables = { host: { description: "The host and port of the application." } };
     const server = serverName(path, servers);
     servers[server] = { host: "{host}", pathname, protocol: websocket ? "ws" : "http", variables };
-    for (const [pattern] of socket.routes) {
-      const route = routes.match(pattern);
-      // An earlier pattern matches all of its topics.
-      if (route?.pattern !== pattern) continue;
+    for (const [pattern, route] of socket.routes) {
       const { join, events, otherEvents, room } = route.callbacks;
       const id = mounts.length === 1 ? pattern : `${path} ${pattern}`;
       const channel = { $ref: pointer("channels", id) };

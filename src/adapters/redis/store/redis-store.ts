@@ -13,7 +13,6 @@ import {
 } from "../connection/redis-driver.js";
 import { historyNames, RedisHistory, withHashTag } from "../history/redis-history.js";
 import { eraseHistory } from "./erase-history.js";
-import { markHistory } from "./history-mark.js";
 import { RedisRooms } from "./redis-rooms.js";
 import { markRestored } from "./restored.js";
 import { ownerDriver } from "./store-connection.js";
@@ -57,11 +56,9 @@ export function redisStore(options: RedisStoreOptions = {}, extra?: unknown): St
 
       try {
         // A single server has the same streams as for the engine.
-        const history = await redisDriver(servers).createHistory?.(request);
-        if (history === undefined) return await clusterHistory(servers, request);
-
-        await markHistory(servers, settings, logger);
-        return history;
+        return (
+          (await redisDriver(servers).createHistory?.(request)) ?? (await clusterHistory(servers, request))
+        );
       } catch (cause) {
         throw cannotOpen("redis", cause);
       }
