@@ -1,10 +1,12 @@
 /** A store remembers its cluster as a list of ids, each a hash of one of the cluster's secrets. See decision 24. */
 
 export interface ClaimIds {
-  /** Of the secret that the node runs with. Undefined: it has none that outlasts it, so it claims nothing. */
+  /** Of the secret that the node runs with. Undefined: it claims nothing, as when it has no secret that outlasts it. */
   readonly own: string | undefined;
   /** Of all secrets that the node has, such as the one before a change. */
   readonly known: readonly string[];
+  /** Under `simurgh dev`, a secret proves little, because it may come from a copy of production's variables. */
+  readonly isDev?: boolean;
 }
 
 /** Anyone may use a store that has no claim. */

@@ -61,6 +61,7 @@ import { type Mount, mountSocket } from "../sockets/mount.js";
 import type { MountOptions } from "../sockets/mount-options.js";
 import type { AnySocket } from "../sockets/socket-definition.js";
 import type { ClusterIdentity } from "../system/cluster-id.js";
+import { signOfProduction } from "../system/production.js";
 import { LongPoll, type LongPollParts } from "../transports/long-poll/long-poll.js";
 import { PollRouter } from "../transports/long-poll/poll-router.js";
 import { reportCollisions } from "./event-collisions.js";
@@ -241,7 +242,9 @@ export class EndpointCore {
       ...cluster.claimIds,
       ...(options.claimsStore === false && { own: undefined }),
     };
-    const claim = store && claimIds && new StoreClaim({ store, claimIds, ids: new Ids(random), logger });
+    const isProduction = () => !this.isTested && signOfProduction() !== undefined;
+    const claim =
+      store && claimIds && new StoreClaim({ store, claimIds, isProduction, ids: new Ids(random), logger });
 
     const pacer = new Pacer(clock);
     const roomLimits = readOptions(optionTables.rooms, options.rooms);

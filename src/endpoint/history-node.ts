@@ -13,7 +13,7 @@ import { Ids } from "../rooms/room-context.js";
 import { StoreClaim } from "../rooms/storage/store-claim.js";
 import type { Store } from "../rooms/store.js";
 import { HistoryPeers, type HistoryPlace } from "./history-peers.js";
-import { claimLook, identifyStore, type StoreUser } from "./open-stores.js";
+import { checkClaimBehindEngine, claimLook, identifyStore, type StoreUser } from "./open-stores.js";
 import type { NodeOutbox } from "./outbox-node.js";
 
 /** These stores reach no further than one machine, so a server that can keep the history wins over them. */
@@ -113,27 +113,34 @@ export class HistoryNode implements StoreUser {
     if (opened !== undefined) return opened;
     if (adapter.history === undefined) return this.#openLocal();
 
-    await this.#checkClaimBehindEngine();
+    // Otherwise, a laptop that names only production's engine would read and write the history of its store.
+    const behind = this.#behindEngine();
+    if (behind !== undefined) await claimLook(behind.store, behind.claim, this.#context).openStore();
     return undefined;
   }
 
-  /** Otherwise, a laptop that names only production's engine would read and write the history of its store. */
-  async #checkClaimBehindEngine(): Promise<void> {
+  #behindEngine(): { readonly store: Store; readonly claim: StoreClaim } | undefined {
     const { adapter, claimIds, random, logger } = this.#context;
     const store = storesBehindEngines.get(adapter);
-    if (store === undefined || claimIds === undefined) return;
+    if (store === undefined || claimIds === undefined) return undefined;
 
-    const claim = new StoreClaim({ store, claimIds, ids: new Ids(random), logger });
-    await claimLook(store, claim, this.#context).openStore();
+    return { store, claim: new StoreClaim({ store, claimIds, ids: new Ids(random), logger }) };
   }
 
   async #openLate(): Promise<Opened | undefined> {
     const { adapter, limits } = this.#context;
     const ofEngine = await adapter.history?.(this.#history.listener, limits);
+    if (ofEngine === undefined) return this.#openLocal();
 
-    return ofEngine
-      ? { store: ofEngine, name: `engine: ${adapter.engine}`, kind: "engine" }
-      : this.#openLocal();
+    // The early look lets the node pass if it gets no answer.
+    const behind = ofEngine.isMarkedAsClaimed ? this.#behindEngine() : undefined;
+    try {
+      if (behind !== undefined) await checkClaimBehindEngine(behind.store, behind.claim, this.#context);
+    } catch (cause) {
+      await ofEngine.stop();
+      throw cause;
+    }
+    return { store: ofEngine, name: `engine: ${adapter.engine}`, kind: "engine" };
   }
 
   async #openLocal(): Promise<Opened | undefined> {

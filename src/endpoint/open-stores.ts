@@ -86,12 +86,10 @@ export async function checkClaimBehindEngine(
     if (isStoreUnreachable(cause)) throw cause;
 
     const what =
-      "a store keeps its history on this engine's server, and this node can't read which cluster it belongs to";
+      "the history on this engine's server belongs to a store, and this node can't read which cluster has claimed it";
     const fix =
       "For another environment, use another --prefix. A node of that cluster needs its store and its secret";
-    throw new SimurghError("store_unusable", `${what}. ${fix}. The cause: ${plainMessageOf(cause)}`, {
-      cause,
-    });
+    throw new SimurghError("store_unusable", `${what}. ${fix}`, { cause });
   });
 
   await claim.check(withTimeouts(rooms, clock, CLAIM_REQUEST_MS)).finally(() => rooms.close());

@@ -29,6 +29,8 @@ export interface HistoryListener {
 export interface HistoryStore {
   /** Memory of the messages on this node. */
   readonly bytes: number;
+  /** @internal See `RoomStore.markHistory`. */
+  readonly isMarkedAsClaimed?: boolean;
   /** The topic has subscribers on this node. */
   open(topic: string): void;
   /** The last subscriber left. The messages stay for `ttlMs`. */

@@ -57,15 +57,14 @@ export interface ClusterIdentity {
 export function clusterIdentity(
   engine: PubSubAdapter,
   keyBase: string | readonly string[] | undefined,
-  isRunByCommand: boolean,
+  command: { readonly isDev?: boolean } | undefined,
 ): ClusterIdentity {
   const fleetFolder = process.env[FLEET_FOLDER_VARIABLE];
   const keyBases = [keyBase ?? []].flat();
   const secrets = [...(engineSecrets.get(engine) ?? []), readSecret()].filter((one) => one !== undefined);
-  const lasting = fleetFolder
-    ? undefined
-    : secrets[0] || (isRunByCommand ? undefined : keyBases[0]) || undefined;
+  const lasting = fleetFolder ? undefined : secrets[0] || (command ? undefined : keyBases[0]) || undefined;
 
+  const isDev = command?.isDev === true;
   const accepted = readAcceptedSecrets(process.env[ACCEPTED_SECRETS_VARIABLE]);
   const claimIdOf = (secret: string): string => idOf(secret, "claim of a store");
 
@@ -73,8 +72,9 @@ export function clusterIdentity(
     leaseId: (store) =>
       idOf(lasting ?? `${hostname()} ${fleetFolder || process.cwd()}`, `cluster in ${store}`),
     claimIds: {
-      own: lasting === undefined ? undefined : claimIdOf(lasting),
+      own: lasting === undefined || isDev ? undefined : claimIdOf(lasting),
       known: [...secrets, ...keyBases, ...accepted].map(claimIdOf),
+      isDev,
     },
   };
 }

@@ -4,7 +4,7 @@ import { type AppHost, type LoadedApp, setAppHost } from "../../endpoint/app-hos
 import { appFrames, stackOf } from "../../shared/errors.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import { systemClock } from "../../system/clock.js";
-import { flushReports, keepReportsFromChildren } from "./import-reports.js";
+import { flushReports, isUnderDev, keepReportsFromChildren } from "./import-reports.js";
 import { ListenWait } from "./listen-wait.js";
 import { describeError, explain, loadFailed } from "./load-errors.js";
 import { enableTypeScript } from "./typescript.js";
@@ -34,6 +34,7 @@ export async function loadApp(
     const host: AppHost = {
       context,
       ...ofCommand,
+      isDev: isUnderDev(),
       onAttach: wait.giveUp,
       takeOver(app) {
         host.takeOver = undefined;

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../cluster/claim.js";
 import { isStoreRefusal, plainMessageOf, SimurghError, StoreUnreachableError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
@@ -6,8 +7,14 @@ import type { RoomStore, Store } from "../store.js";
 import { CLAIM_KEY, CLUSTER_LEASE_KEY } from "./system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
-/** The ids of the cluster that a store belongs to. Empty: an operator has released it. */
-type Claim = readonly string[];
+interface Claim {
+  /** Of the cluster that the store belongs to. Empty: an operator has released it. */
+  readonly ids: readonly string[];
+  /** Whether any of its nodes has run in production. */
+  readonly isProduction: boolean;
+}
+
+const NO_CLAIM: Claim = { ids: [], isProduction: false };
 
 /** Writes in a row that may lose to those of other nodes. */
 const CONFLICTS_MAX = 20;
@@ -15,6 +22,7 @@ const CONFLICTS_MAX = 20;
 interface ClaimContext {
   readonly store: Pick<Store, "name" | "releaseCommand">;
   readonly claimIds: ClaimIds;
+  readonly isProduction?: () => boolean;
   readonly ids: Ids;
   readonly logger: Logger;
 }
@@ -79,23 +87,27 @@ export class StoreClaim {
 
   /** Adds this node's id to the claim of its cluster, or makes the first claim. Call `check` or `look` first. Rejects if the store fails. */
   async keep(store: RoomStore, mayClaim: boolean): Promise<void> {
-    const { claimIds, ids } = this.#context;
+    const { claimIds, ids, isProduction } = this.#context;
     if (claimIds.own === undefined) return;
 
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
       if (attempt > 0) await this.read(store);
 
       const stored = this.#stored;
-      const claim = stored?.value ?? [];
+      const claim = this.#claim;
       // A release must hold while the last nodes of the former cluster are running.
       if (this.#hasJoined && stored !== undefined) return;
-      if (claim.length === 0 ? !mayClaim : !this.#isMember) return;
+      if (claim.ids.length === 0 ? !mayClaim : !this.#isMember) return;
 
-      const value = claimAtStart(claim, claimIds);
+      const value = {
+        ids: claimAtStart(claim.ids, claimIds),
+        isProduction: claim.isProduction || isProduction?.() === true,
+      };
       if (
-        value.join() === claim.join() ||
+        isDeepStrictEqual(value, claim) ||
         (await writeSystemRecord(store, CLAIM_KEY, stored, { value }, ids))
       ) {
+        await store.markHistory?.(true);
         this.#hasJoined = true;
         return;
       }
@@ -107,26 +119,38 @@ export class StoreClaim {
     this.#stored = await readSystemRecord<Claim>(store, CLAIM_KEY);
   }
 
+  get #claim(): Claim {
+    return this.#stored?.value ?? NO_CLAIM;
+  }
+
   get #isMember(): boolean {
-    return isMember(this.#stored?.value ?? [], this.#context.claimIds);
+    const { claimIds } = this.#context;
+    return isMember(this.#claim.ids, claimIds) && !(claimIds.isDev && this.#claim.isProduction);
   }
 
   get #refusal(): string {
     const { name, releaseCommand = `the deletion of its room ${CLAIM_KEY}` } = this.#context.store;
-    return notMemberMessage(
-      `the store ${name}`,
-      name === "files" ? "another folder" : "another --prefix",
-      releaseCommand,
-    );
+    const separate = name === "files" ? "another folder" : "another --prefix";
+    if (!isMember(this.#claim.ids, this.#context.claimIds))
+      return notMemberMessage(`the store ${name}`, separate, releaseCommand);
+
+    return [
+      `the store ${name} belongs to a cluster in production, so simurgh dev leaves it alone.`,
+      `Use another database, or ${separate}.`,
+      `If production doesn't use this database, hand it over with: ${releaseCommand}`,
+    ].join(" ");
   }
 }
 
-/** Lets the next cluster claim a store. Resolves with the claim that it had. */
-export async function releaseClaim(store: RoomStore, ids: Ids): Promise<Claim> {
+/** Lets the next cluster claim a store. Resolves with the ids that its claim had. */
+export async function releaseClaim(store: RoomStore, ids: Ids): Promise<Claim["ids"]> {
+  await store.markHistory?.(false);
+
   for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
     const stored = await readSystemRecord<Claim>(store, CLAIM_KEY);
-    if (stored === undefined || stored.value.length === 0) return [];
-    if (await writeSystemRecord<Claim>(store, CLAIM_KEY, stored, { value: [] }, ids)) return stored.value;
+    if (stored === undefined || stored.value.ids.length === 0) return [];
+    if (await writeSystemRecord<Claim>(store, CLAIM_KEY, stored, { value: NO_CLAIM }, ids))
+      return stored.value.ids;
   }
   throw new Error(`the nodes keep changing ${CLAIM_KEY}`);
 }

@@ -147,6 +147,44 @@ for (const store of lastingStores) {
   );
 }
 
+describe("simurgh dev", () => {
+  const dev = [main, "dev", app, "--port", "0"];
+  const inProduction = { NODE_ENV: "production" };
+  const withSecret = { SIMURGH_SECRET: PRODUCTION };
+
+  async function resultOf(args: readonly string[], env: NodeJS.ProcessEnv) {
+    const { result, ask, stop } = await start(args, {
+      SIMURGH_STORE: "files",
+      SIMURGH_STORE_FOLDER: join(folder, "rooms"),
+      ...env,
+    });
+    if (result === "started" && !env.NO_ROOMS) await ask("/buy");
+    await stop();
+    return result;
+  }
+
+  it.each([
+    ["rooms", {}],
+    ["only history", historyOnly],
+  ])("with %s is refused by production's store, even with all of its variables", async (_what, kind) => {
+    const env = { ...kind, ...withSecret };
+    expect(await resultOf(node, env)).toBe("started");
+    expect(await resultOf(dev, env)).toBe("started");
+
+    expect(await resultOf(node, { ...env, ...inProduction })).toBe("started");
+    // A worker may lack NODE_ENV.
+    expect(await resultOf(node, env)).toBe("started");
+    expect(await resultOf(dev, { ...env, ...inProduction, STATE_VERSION: "2" })).toMatch(
+      /cluster in production.*another folder.*release-store/,
+    );
+  });
+
+  it("doesn't claim the store of a production that has no secret", async () => {
+    expect(await resultOf(dev, { SIMURGH_SECRET: OTHER })).toBe("started");
+    expect(await resultOf(node, inProduction)).toBe("started");
+  });
+});
+
 describe.skipIf(requireServer("redis-server").missing)(
   "Redis as the engine of a node without a secret",
   () => {
@@ -187,11 +225,17 @@ describe.skipIf(requireServer("redis-server").missing)(
       admin.destroy();
       const laptop = { REDIS_URL: `redis://app:secret@${url.host}` };
 
+      expect(await resultOf({ SIMURGH_STORE: "redis" })).toBe("started");
       expect(await resultOf(laptop)).toBe("started");
-      expect(await resultOf(production)).toBe("started");
+
+      // Production may add its history later.
+      expect(await resultOf({ ...production, NO_ROOMS: "", HISTORY: "" })).toBe("started");
       expect(await resultOf(laptop)).toMatch(
-        /^store_unusable: .* keeps its history on this engine's server.*another --prefix/,
+        /^store_unusable: .* which cluster has claimed it.*another --prefix/,
       );
+
+      await runSimurgh(["release-store", "--store", "redis"], { REDIS_URL: url.href });
+      expect(await resultOf(laptop)).toBe("started");
     });
 
     it("doesn't either if its first connection fails", async () => {

@@ -16,7 +16,12 @@ import { StreamScript } from "./stream-script.js";
 /** The keys of a cluster's history. */
 export function historyNames(settings: BrokerSettings) {
   const prefix = `${clusterPrefix(settings, ":")}:history`;
-  return { prefix, serverEpochKey: `${prefix}.era`, nameOf: topicNames(prefix, ":") };
+  return {
+    prefix,
+    serverEpochKey: `${prefix}.era`,
+    claimedKey: `${prefix}.claimed`,
+    nameOf: topicNames(prefix, ":"),
+  };
 }
 
 /** With the prefix as their hash tag, one server of a Redis Cluster has all keys of the history, as it has those of the rooms. */
@@ -26,6 +31,7 @@ export function withHashTag(settings: BrokerSettings): BrokerSettings {
 
 /** The history of a cluster in one Redis server, which also sends new messages to the nodes. */
 export class RedisHistory extends StreamHistory {
+  isMarkedAsClaimed = false;
   readonly #request: HistoryRequest;
   readonly #script: StreamScript;
   readonly #serverEpoch: ServerEpoch;
@@ -118,6 +124,8 @@ export class RedisHistory extends StreamHistory {
     this.#streamLinks.set(link, this.#streamLinkOf(link));
     await this.#script.load(link);
     await this.#tryChannel(link);
+    this.isMarkedAsClaimed =
+      (await link.command(["EXISTS", historyNames(this.#request.settings).claimedKey])) === 1;
     if (await this.#serverEpoch.checkNewLink(link)) this.#logNewEpoch();
   }
 
