@@ -12,6 +12,7 @@ import type { NodeRooms } from "../rooms/node-rooms.js";
 import { Ids } from "../rooms/room-context.js";
 import { StoreClaim } from "../rooms/storage/store-claim.js";
 import type { Store } from "../rooms/store.js";
+import { silentLogger } from "../system/logger.js";
 import { HistoryPeers, type HistoryPlace } from "./history-peers.js";
 import { checkClaimBehindEngine, claimLook, identifyStore, type StoreUser } from "./open-stores.js";
 import type { NodeOutbox } from "./outbox-node.js";
@@ -114,8 +115,10 @@ export class HistoryNode implements StoreUser {
     if (adapter.history === undefined) return this.#openLocal();
 
     // Otherwise, a laptop that names only production's engine would read and write the history of its store.
+    // Most engines have no store behind them, so a failed look is no news.
     const behind = this.#behindEngine();
-    if (behind !== undefined) await claimLook(behind.store, behind.claim, this.#context).openStore();
+    if (behind !== undefined)
+      await claimLook(behind.store, behind.claim, { ...this.#context, logger: silentLogger }).openStore();
     return undefined;
   }
 

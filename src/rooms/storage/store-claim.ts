@@ -136,7 +136,7 @@ export class StoreClaim {
 
     return [
       `the store ${name} belongs to a cluster in production, so simurgh dev leaves it alone.`,
-      `Use another database, or ${separate}.`,
+      "Give it variables of its own: another store, engine and secret.",
       `If production doesn't use this database, hand it over with: ${releaseCommand}`,
     ].join(" ");
   }

@@ -175,9 +175,30 @@ describe("simurgh dev", () => {
     // A worker may lack NODE_ENV.
     expect(await resultOf(node, env)).toBe("started");
     expect(await resultOf(dev, { ...env, ...inProduction, STATE_VERSION: "2" })).toMatch(
-      /cluster in production.*another folder.*release-store/,
+      /cluster in production.*variables of its own.*release-store/,
     );
   });
+
+  it.each([
+    ["its secret", withSecret],
+    ["no secret", {}],
+  ])(
+    "is refused by the outbox of a production with %s, even with all of its variables",
+    async (_what, secret) => {
+      const { url, end } = await createDatabase();
+      onTestFinished(end);
+      const env = { ...secret, NO_ROOMS: "1", OUTBOX: "1", DATABASE_URL: url, SIMURGH_STORE: "memory" };
+
+      expect(await resultOf(dev, { ...env, ...inProduction })).toBe("started");
+      expect(await resultOf(node, env)).toBe("started");
+      expect(await resultOf(dev, env)).toBe("started");
+
+      expect(await resultOf(node, { ...env, ...inProduction })).toBe("started");
+      for (const variables of [env, { ...env, ...inProduction }])
+        expect(await resultOf(dev, variables)).toMatch(/is read in production.*release-store/);
+      expect(await resultOf(node, { ...env, ...inProduction })).toBe("started");
+    },
+  );
 
   it("doesn't claim the store of a production that has no secret", async () => {
     expect(await resultOf(dev, { SIMURGH_SECRET: OTHER })).toBe("started");

@@ -19,6 +19,9 @@ const LABEL = "read by the cluster:";
 /** Stands for every node in production that has no secret. A reader deletes messages, so a laptop must not be one. */
 const PRODUCTION = "0".repeat(16);
 
+/** Added once a node in production has joined the claim. No node knows this id, so it admits nobody. */
+const HAS_PRODUCTION = "f".repeat(16);
+
 /** Undefined: none was written, or it was deleted by hand. Empty: it was released. */
 export type Claim = readonly string[] | undefined;
 
@@ -52,29 +55,31 @@ export function readerIds({
   claimIds: ids,
   isProduction,
 }: Pick<OutboxNode, "claimIds" | "isProduction">): ClaimIds {
-  if (!isProduction) return ids;
+  if (!isProduction || ids.isDev) return ids;
   return { own: ids.own ?? PRODUCTION, known: [...ids.known, PRODUCTION] };
 }
 
 export function isClaimedBySecret(claim: Claim): boolean {
-  return claim?.some((id) => id !== PRODUCTION) === true;
+  return claim?.some((id) => id !== PRODUCTION && id !== HAS_PRODUCTION) === true;
 }
 
 /** Throws an {@link OutboxRefusal}. */
 export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void {
-  if (isMember(claim ?? [], ids)) return;
+  const knowsClaim = isMember(claim ?? [], ids);
+  if (knowsClaim && !(ids.isDev && claim?.includes(HAS_PRODUCTION))) return;
 
   const release = `simurgh release-store --store postgres --outbox --schema ${schema}`;
   const separate =
     "another schema, with the option schema of postgres() (--prefix doesn't separate outboxes)";
   const outbox = `The outbox in the schema ${schema}`;
-  if (isClaimedBySecret(claim)) throw new OutboxRefusal(notMemberMessage(outbox, separate, release));
+  if (!knowsClaim && isClaimedBySecret(claim))
+    throw new OutboxRefusal(notMemberMessage(outbox, separate, release));
 
   throw new OutboxRefusal(
     [
       `${outbox} is read in production, so this node leaves it alone.`,
       `For another environment, use another database, or ${separate}.`,
-      "A node or worker in production needs NODE_ENV=production.",
+      "A node or worker in production needs NODE_ENV=production, and can't run under simurgh dev.",
       `If production doesn't use this database, hand it over with: ${release}`,
     ].join(" "),
   );
@@ -87,7 +92,9 @@ export function nextClaim(claim: Claim, ids: ClaimIds, hasJoined: boolean): Clai
   if (!hasJoined) {
     // The first secret ends the claim of all other nodes in production.
     const known = ids.known.filter((id) => id !== PRODUCTION || id === ids.own);
-    const next = claimAtStart(claim ?? [], { ...ids, known });
+    const members = claimAtStart(claim?.filter((id) => id !== HAS_PRODUCTION) ?? [], { ...ids, known });
+    const hasProduction = ids.known.includes(PRODUCTION) || claim?.includes(HAS_PRODUCTION);
+    const next = hasProduction ? [...members, HAS_PRODUCTION] : members;
     return next.join() === claim?.join() ? undefined : next;
   }
 
