@@ -200,6 +200,20 @@ describe("simurgh dev", () => {
     },
   );
 
+  it("is still refused by the outbox after a migration tool has dropped the claim", async () => {
+    const { url, end } = await createDatabase();
+    onTestFinished(end);
+    const env = { ...withSecret, NO_ROOMS: "1", OUTBOX: "1", DATABASE_URL: url, SIMURGH_STORE: "memory" };
+    const hasClaim = async () => (await dumpDatabase(url)).includes("read by the cluster");
+
+    await start(node, { ...env, ...inProduction });
+    await until(hasClaim, "production claims the outbox");
+    await psql(url, "comment on table simurgh.rejected is null");
+    await until(hasClaim, "production claims it again", 10_000);
+
+    expect(await resultOf(dev, env)).toMatch(/is read in production/);
+  });
+
   it("doesn't claim the store of a production that has no secret", async () => {
     expect(await resultOf(dev, { SIMURGH_SECRET: OTHER })).toBe("started");
     expect(await resultOf(node, inProduction)).toBe("started");

@@ -89,17 +89,19 @@ export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void
 export function nextClaim(claim: Claim, ids: ClaimIds, hasJoined: boolean): Claim {
   if (ids.own === undefined) return undefined;
 
+  const marks = ids.known.includes(PRODUCTION) || claim?.includes(HAS_PRODUCTION) ? [HAS_PRODUCTION] : [];
+
   if (!hasJoined) {
     // The first secret ends the claim of all other nodes in production.
     const known = ids.known.filter((id) => id !== PRODUCTION || id === ids.own);
     const members = claimAtStart(claim?.filter((id) => id !== HAS_PRODUCTION) ?? [], { ...ids, known });
-    const hasProduction = ids.known.includes(PRODUCTION) || claim?.includes(HAS_PRODUCTION);
-    const next = hasProduction ? [...members, HAS_PRODUCTION] : members;
+    const next = [...members, ...marks];
     return next.join() === claim?.join() ? undefined : next;
   }
 
   const isReleased = claim?.length === 0;
-  return isReleased || claim?.includes(ids.own) ? undefined : [...(claim ?? []), ids.own];
+  const missing = [ids.own, ...marks].filter((id) => !claim?.includes(id));
+  return isReleased || missing.length === 0 ? undefined : [...(claim ?? []), ...missing];
 }
 
 /** Changes the claim in a transaction, and resolves with the result. If this rejects, the caller MUST roll back or disconnect. */
