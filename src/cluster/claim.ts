@@ -9,20 +9,37 @@ export interface ClaimIds {
   readonly isDev?: boolean;
 }
 
+/** Added once a node in production has joined a claim. No node knows this id, so it admits nobody. */
+export const HAS_PRODUCTION = "f".repeat(16);
+
+/** A claim without that mark. */
+export function membersOf(claim: readonly string[]): readonly string[] {
+  return claim.filter((id) => id !== HAS_PRODUCTION);
+}
+
 /** Anyone may use a store that has no claim. */
-export function isMember(claim: readonly string[], { known }: ClaimIds): boolean {
+export function knowsClaim(claim: readonly string[], { known }: ClaimIds): boolean {
   return claim.length === 0 || claim.some((id) => known.includes(id));
+}
+
+export function isMember(claim: readonly string[], ids: ClaimIds): boolean {
+  return knowsClaim(claim, ids) && !(ids.isDev && claim.includes(HAS_PRODUCTION));
 }
 
 /**
  * The claim that a member leaves when it starts, the newest secret last. It drops earlier secrets that it no longer accepts, which ends a
  * change. It keeps later ones, because an old node may restart during a deploy.
  */
-export function claimAtStart(claim: readonly string[], { own, known }: ClaimIds): readonly string[] {
+export function claimAtStart(
+  claim: readonly string[],
+  { own, known }: ClaimIds,
+  isProduction: boolean,
+): readonly string[] {
   if (own === undefined) return claim;
 
-  const withOwn = [...new Set([...claim, own])];
-  return withOwn.filter((id, index) => known.includes(id) || index > withOwn.indexOf(own));
+  const withOwn = [...new Set([...membersOf(claim), own])];
+  const members = withOwn.filter((id, index) => known.includes(id) || index > withOwn.indexOf(own));
+  return isProduction || claim.includes(HAS_PRODUCTION) ? [...members, HAS_PRODUCTION] : members;
 }
 
 /** What a node that isn't a member is told. `what` is the store or the outbox, and `separate` how to get one's own. */

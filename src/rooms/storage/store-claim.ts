@@ -1,5 +1,11 @@
-import { isDeepStrictEqual } from "node:util";
-import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../cluster/claim.js";
+import {
+  type ClaimIds,
+  claimAtStart,
+  isMember,
+  knowsClaim,
+  membersOf,
+  notMemberMessage,
+} from "../../cluster/claim.js";
 import { isStoreRefusal, plainMessageOf, SimurghError, StoreUnreachableError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import type { Ids } from "../room-context.js";
@@ -7,14 +13,8 @@ import type { RoomStore, Store } from "../store.js";
 import { CLAIM_KEY, CLUSTER_LEASE_KEY } from "./system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "./system-records.js";
 
-interface Claim {
-  /** Of the cluster that the store belongs to. Empty: an operator has released it. */
-  readonly ids: readonly string[];
-  /** Whether any of its nodes has run in production. */
-  readonly isProduction: boolean;
-}
-
-const NO_CLAIM: Claim = { ids: [], isProduction: false };
+/** The ids of the cluster that a store belongs to. Empty: an operator has released it. */
+type Claim = readonly string[];
 
 /** Writes in a row that may lose to those of other nodes. */
 const CONFLICTS_MAX = 20;
@@ -94,17 +94,14 @@ export class StoreClaim {
       if (attempt > 0) await this.read(store);
 
       const stored = this.#stored;
-      const claim = this.#claim;
+      const claim = stored?.value ?? [];
       // A release must hold while the last nodes of the former cluster are running.
       if (this.#hasJoined && stored !== undefined) return;
-      if (claim.ids.length === 0 ? !mayClaim : !this.#isMember) return;
+      if (claim.length === 0 ? !mayClaim : !this.#isMember) return;
 
-      const value = {
-        ids: claimAtStart(claim.ids, claimIds),
-        isProduction: claim.isProduction || isProduction?.() === true,
-      };
+      const value = claimAtStart(claim, claimIds, isProduction?.() === true);
       if (
-        isDeepStrictEqual(value, claim) ||
+        value.join() === claim.join() ||
         (await writeSystemRecord(store, CLAIM_KEY, stored, { value }, ids))
       ) {
         await store.markHistory?.(true);
@@ -119,38 +116,36 @@ export class StoreClaim {
     this.#stored = await readSystemRecord<Claim>(store, CLAIM_KEY);
   }
 
-  get #claim(): Claim {
-    return this.#stored?.value ?? NO_CLAIM;
-  }
-
   get #isMember(): boolean {
-    const { claimIds } = this.#context;
-    return isMember(this.#claim.ids, claimIds) && !(claimIds.isDev && this.#claim.isProduction);
+    return isMember(this.#stored?.value ?? [], this.#context.claimIds);
   }
 
   get #refusal(): string {
     const { name, releaseCommand = `the deletion of its room ${CLAIM_KEY}` } = this.#context.store;
-    const separate = name === "files" ? "another folder" : "another --prefix";
-    if (!isMember(this.#claim.ids, this.#context.claimIds))
-      return notMemberMessage(`the store ${name}`, separate, releaseCommand);
+    if (knowsClaim(this.#stored?.value ?? [], this.#context.claimIds))
+      return [
+        `the store ${name} belongs to a cluster in production, so simurgh dev leaves it alone.`,
+        "Give it variables of its own: another store, engine and secret.",
+        `If production doesn't use this database, hand it over with: ${releaseCommand}`,
+      ].join(" ");
 
-    return [
-      `the store ${name} belongs to a cluster in production, so simurgh dev leaves it alone.`,
-      "Give it variables of its own: another store, engine and secret.",
-      `If production doesn't use this database, hand it over with: ${releaseCommand}`,
-    ].join(" ");
+    return notMemberMessage(
+      `the store ${name}`,
+      name === "files" ? "another folder" : "another --prefix",
+      releaseCommand,
+    );
   }
 }
 
-/** Lets the next cluster claim a store. Resolves with the ids that its claim had. */
-export async function releaseClaim(store: RoomStore, ids: Ids): Promise<Claim["ids"]> {
+/** Lets the next cluster claim a store. Resolves with the members of its claim. */
+export async function releaseClaim(store: RoomStore, ids: Ids): Promise<Claim> {
   await store.markHistory?.(false);
 
   for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
     const stored = await readSystemRecord<Claim>(store, CLAIM_KEY);
-    if (stored === undefined || stored.value.ids.length === 0) return [];
-    if (await writeSystemRecord<Claim>(store, CLAIM_KEY, stored, { value: NO_CLAIM }, ids))
-      return stored.value.ids;
+    if (stored === undefined || stored.value.length === 0) return [];
+    if (await writeSystemRecord<Claim>(store, CLAIM_KEY, stored, { value: [] }, ids))
+      return membersOf(stored.value);
   }
   throw new Error(`the nodes keep changing ${CLAIM_KEY}`);
 }

@@ -319,6 +319,19 @@ describe("on PostgreSQL", () => {
     expect((await start(node, staging)).result).toEqual(isRefused);
   });
 
+  it("releasing staging's store leaves production's outbox alone, although both run as production", async () => {
+    const { url, end } = await createDatabase();
+    onTestFinished(end);
+    const env = { NODE_ENV: "production", SIMURGH_STORE: "postgres", DATABASE_URL: url };
+    const staging = { ...env, SIMURGH_PREFIX: "staging", SIMURGH_SECRET: OTHER };
+
+    await (await start(node, { ...env, OUTBOX: "1", SIMURGH_SECRET: PRODUCTION })).stop();
+    await (await start(node, staging)).stop();
+
+    expect((await runSimurgh(["release-store"], staging)).stdout).toContain("prefix staging is released");
+    expect((await start(node, { ...staging, OUTBOX: "1" })).result).toMatch(/outbox .* another secret/);
+  });
+
   it("a node without rooms starts while its store is away", async () => {
     const env = { SIMURGH_STORE: "postgres", DATABASE_URL: "postgresql://127.0.0.1:1/none", NO_ROOMS: "1" };
     expect((await start(node, env)).result).toBe("started");

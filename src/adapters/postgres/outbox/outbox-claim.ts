@@ -4,7 +4,15 @@
  */
 
 import type { Client } from "pg";
-import { type ClaimIds, claimAtStart, isMember, notMemberMessage } from "../../../cluster/claim.js";
+import {
+  type ClaimIds,
+  claimAtStart,
+  HAS_PRODUCTION,
+  isMember,
+  knowsClaim,
+  membersOf,
+  notMemberMessage,
+} from "../../../cluster/claim.js";
 import type { OutboxNode } from "../../../endpoint/outbox-relay.js";
 import { SimurghError } from "../../../shared/errors.js";
 import { cannotOpen } from "../../shared/store-errors.js";
@@ -18,9 +26,6 @@ const LABEL = "read by the cluster:";
 
 /** Stands for every node in production that has no secret. A reader deletes messages, so a laptop must not be one. */
 const PRODUCTION = "0".repeat(16);
-
-/** Added once a node in production has joined the claim. No node knows this id, so it admits nobody. */
-const HAS_PRODUCTION = "f".repeat(16);
 
 /** Undefined: none was written, or it was deleted by hand. Empty: it was released. */
 export type Claim = readonly string[] | undefined;
@@ -60,19 +65,18 @@ export function readerIds({
 }
 
 export function isClaimedBySecret(claim: Claim): boolean {
-  return claim?.some((id) => id !== PRODUCTION && id !== HAS_PRODUCTION) === true;
+  return membersOf(claim ?? []).some((id) => id !== PRODUCTION);
 }
 
 /** Throws an {@link OutboxRefusal}. */
 export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void {
-  const knowsClaim = isMember(claim ?? [], ids);
-  if (knowsClaim && !(ids.isDev && claim?.includes(HAS_PRODUCTION))) return;
+  if (isMember(claim ?? [], ids)) return;
 
   const release = `simurgh release-store --store postgres --outbox --schema ${schema}`;
   const separate =
     "another schema, with the option schema of postgres() (--prefix doesn't separate outboxes)";
   const outbox = `The outbox in the schema ${schema}`;
-  if (!knowsClaim && isClaimedBySecret(claim))
+  if (!knowsClaim(claim ?? [], ids) && isClaimedBySecret(claim))
     throw new OutboxRefusal(notMemberMessage(outbox, separate, release));
 
   throw new OutboxRefusal(
@@ -89,18 +93,18 @@ export function requireMember(claim: Claim, ids: ClaimIds, schema: string): void
 export function nextClaim(claim: Claim, ids: ClaimIds, hasJoined: boolean): Claim {
   if (ids.own === undefined) return undefined;
 
-  const marks = ids.known.includes(PRODUCTION) || claim?.includes(HAS_PRODUCTION) ? [HAS_PRODUCTION] : [];
+  const isProduction = ids.known.includes(PRODUCTION);
 
   if (!hasJoined) {
     // The first secret ends the claim of all other nodes in production.
     const known = ids.known.filter((id) => id !== PRODUCTION || id === ids.own);
-    const members = claimAtStart(claim?.filter((id) => id !== HAS_PRODUCTION) ?? [], { ...ids, known });
-    const next = [...members, ...marks];
+    const next = claimAtStart(claim ?? [], { ...ids, known }, isProduction);
     return next.join() === claim?.join() ? undefined : next;
   }
 
   const isReleased = claim?.length === 0;
-  const missing = [ids.own, ...marks].filter((id) => !claim?.includes(id));
+  const wanted = isProduction ? [ids.own, HAS_PRODUCTION] : [ids.own];
+  const missing = wanted.filter((id) => !claim?.includes(id));
   return isReleased || missing.length === 0 ? undefined : [...(claim ?? []), ...missing];
 }
 
