@@ -200,3 +200,42 @@ describe("a sender's stored events keep their order", () => {
     expect(textsOf(reader)).toEqual(["first", "second"]);
   });
 });
+
+describe("a push whose message is stored gets its reply before the channel closes", () => {
+  const closing = plain
+    .leave({ afterMs: 0 }, () => {})
+    .action("quit", (room) => room.member && room.remove(room.member))
+    .on("chat and wait", z.object({ action: z.enum(["end", "quit"]) }), (ch, { action }) => {
+      ch.broadcast("said", { text: "bye" });
+      return ch.call(action);
+    })
+    .on("chat and go on", z.object({ action: z.enum(["end", "quit"]) }), (ch, { action }) => {
+      ch.broadcast("said", { text: "bye" });
+      void ch.call(action);
+    });
+
+  describe.each(["end", "quit"])("by %s", (action) => {
+    it.each([
+      ["its own call", ["chat and wait"], 0],
+      ["a call that it doesn't await", ["chat and go on"], 0],
+      ["the next push", ["chat", action], 0],
+      ["its own call, with a slow store", ["chat and wait"], 2_000],
+      ["the next push, with a slow store", ["chat", action], 2_000],
+    ])("from %s", async (_name, events, slowMs) => {
+      const node = await cluster().start(closing);
+      const client = await node.join("room:1", "Ada", { since: "" });
+      const release = node.holdAppends();
+
+      const statuses: string[] = [];
+      for (const [at, event] of events.entries())
+        void client
+          .push(event, { action, text: "bye" }, `once:${at}`)
+          .then(({ status }) => statuses.push(status));
+      await pass(slowMs);
+      release();
+      await pass(1_000);
+
+      expect([statuses, client.order.at(-1)]).toEqual([events.map(() => "ok"), "phx_close"]);
+    });
+  });
+});
