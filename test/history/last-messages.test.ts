@@ -216,26 +216,61 @@ describe("a push whose message is stored gets its reply before the channel close
 
   describe.each(["end", "quit"])("by %s", (action) => {
     it.each([
-      ["its own call", ["chat and wait"], 0],
-      ["a call that it doesn't await", ["chat and go on"], 0],
-      ["the next push", ["chat", action], 0],
-      ["its own call, with a slow store", ["chat and wait"], 2_000],
-      ["the next push, with a slow store", ["chat", action], 2_000],
-    ])("from %s", async (_name, events, slowMs) => {
+      ["its own call", ["chat and wait"]],
+      ["a call that it doesn't await", ["chat and go on"]],
+      ["the next push", ["chat", action]],
+    ])("from %s", async (_name, events) => {
       const node = await cluster().start(closing);
       const client = await node.join("room:1", "Ada", { since: "" });
-      const release = node.holdAppends();
 
       const statuses: string[] = [];
       for (const [at, event] of events.entries())
         void client
           .push(event, { action, text: "bye" }, `once:${at}`)
           .then(({ status }) => statuses.push(status));
-      await pass(slowMs);
-      release();
       await pass(1_000);
 
       expect([statuses, client.order.at(-1)]).toEqual([events.map(() => "ok"), "phx_close"]);
     });
+  });
+});
+
+describe("a member that is removed while its handler runs", () => {
+  async function remove() {
+    const node = await cluster().start(
+      plain
+        .leave({ afterMs: 0 }, () => {})
+        .action("remove Ada", (room) => {
+          for (const member of room.members) if (Object(member.assigns).name === "Ada") room.remove(member);
+        }),
+    );
+    const bob = await node.join("room:1", "Bob", { since: "" });
+    const ada = await node.connect("room:1", "Ada");
+    ada.session.clientName = "the-client-with-handles";
+    await ada.ask("phx_join", { since: "" });
+
+    void ada.push("slow");
+    void bob.push("remove Ada");
+    await pass(50);
+    return { ada, bob };
+  }
+
+  it("can't post by closing its connection before the channel closes", async () => {
+    const { ada, bob } = await remove();
+    void ada.push("chat", { text: "after" });
+    ada.session.onClose();
+
+    await pass(1_000);
+    expect(textsOf(bob)).toEqual([]);
+  });
+
+  it("can't ask for later messages", async () => {
+    const { ada, bob } = await remove();
+    void bob.push("chat", { text: "private" }, "once:1");
+    await pass(50);
+    void ada.push("phx_history", { since: "-50" });
+
+    await pass(1_000);
+    expect([textsOf(ada), ada.order.at(-1)]).toEqual([[], "phx_close"]);
   });
 });

@@ -16,6 +16,7 @@ import { nameOfRoom } from "../instances.js";
 export class ChannelClient implements Client {
   readonly member: string | undefined;
   takesDiffs: boolean;
+  isRemoved = false;
   /** The channel's calls run only in the room with this epoch. */
   epoch: string;
   /** The room that the client is shown. Unlike `epoch`, it doesn't wait for a running handler. */
@@ -80,6 +81,8 @@ export class ChannelClient implements Client {
   }
 
   dismiss(reason: Dismissal): void {
+    this.isRemoved ||= reason === "removed";
+
     // `simurgh/client` must get no reply without its state. It moves at once, and retries its pushes on a newer node.
     const lacksState = reason === "outdated" || reason === "ended by newer code";
     const movesAtOnce = lacksState && this.#channel.session.clientName !== undefined && this.#hasNewerPeer();
