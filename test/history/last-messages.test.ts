@@ -232,6 +232,23 @@ describe("a push whose message is stored gets its reply before the channel close
 
       expect([statuses, client.order.at(-1)]).toEqual([events.map(() => "ok"), "phx_close"]);
     });
+
+    it("although the next push still waits for the store, which doesn't delay the close", async () => {
+      const node = await cluster().start(
+        closing.on("chat in an outage", (ch) => {
+          node.holdAppends();
+          ch.broadcast("said", { text: "late" });
+        }),
+      );
+      const client = await node.join("room:1", "Ada", { since: "" });
+
+      const first = client.push("chat and wait", { action }, "once:1");
+      void client.push("chat in an outage", {}, "once:2");
+      await pass(100);
+
+      expect(client.order.at(-1)).toBe("phx_close");
+      expect((await settled(first, 100)).status).toBe("ok");
+    });
   });
 });
 
