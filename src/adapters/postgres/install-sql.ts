@@ -1,5 +1,5 @@
 import { invalid, refuseExtra } from "../../options/option-checks.js";
-import { checkOptionsOf } from "../../options/read-options.js";
+import { checkNames } from "../../options/read-options.js";
 import { engineStatements } from "./engine/engine-sql.js";
 import { readerStatements } from "./outbox/readers-sql.js";
 import { publicationsSql, publishedFix, publishedWarning } from "./publications.js";
@@ -25,9 +25,12 @@ export interface SchemaOptions {
   readonly schema?: string;
 }
 
+/** An application may pass the same object to its store and its engine. */
+const SHARED_OPTIONS = { schema: true, url: true, client: true, prefix: true, createTables: true };
+
 /** Throws `endpoint_config_invalid`. */
 export function readSchema(group: string, options: SchemaOptions): string {
-  checkOptionsOf(group, options, { schema: true });
+  checkNames({ group, defaults: SHARED_OPTIONS }, options);
   return requireSchema(options.schema ?? defaultSchema);
 }
 
