@@ -109,7 +109,11 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     const guest = await fill(tab, "long", 40);
     const scrollTop = () => page.locator("#messages").evaluate((box) => Math.round(box.scrollTop));
     const distanceToEnd = () =>
-      page.locator("#messages").evaluate((box) => box.scrollHeight - box.clientHeight - box.scrollTop);
+      page.locator("#messages").evaluate(async (box) => {
+        // What the next frame shows.
+        await new Promise(requestAnimationFrame);
+        return box.scrollHeight - box.clientHeight - box.scrollTop;
+      });
     expect(await distanceToEnd()).toBeLessThan(2);
     expect(await page.isHidden("#jump")).toBe(true);
     await page.locator("#messages").evaluate((box) => box.scrollTo(0, 100));

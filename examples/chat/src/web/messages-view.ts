@@ -19,6 +19,7 @@ export class MessagesView {
   #last: Entry | undefined;
   #followsEnd = true;
   #missed = 0;
+  #isScrollDue = false;
 
   /** `retry` is called to send a message again. */
   constructor(retry: (entry: MessageEntry) => void) {
@@ -118,6 +119,9 @@ export class MessagesView {
   }
 
   #scrolled(): void {
+    // New lines have moved the end, and the list is about to follow.
+    if (this.#isScrollDue) return;
+
     const { scrollHeight, scrollTop, clientHeight } = this.#box;
     this.#followsEnd = scrollHeight - scrollTop - clientHeight < nearEndPx;
     if (this.#followsEnd) this.#missed = 0;
@@ -127,8 +131,15 @@ export class MessagesView {
   #toEnd(): void {
     this.#followsEnd = true;
     this.#missed = 0;
-    this.#box.scrollTop = this.#box.scrollHeight;
     this.#showJump();
+    if (this.#isScrollDue) return;
+
+    // Once per frame, because reading the height lays out the whole list.
+    this.#isScrollDue = true;
+    requestAnimationFrame(() => {
+      this.#isScrollDue = false;
+      this.#box.scrollTop = this.#box.scrollHeight;
+    });
   }
 
   #showJump(): void {
