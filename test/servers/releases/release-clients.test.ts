@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { silentLogger } from "../../../src/system/logger.js";
+import { testFolder } from "../../support/fleet/secret-fleet.js";
 import {
   lastRelease,
   loadRelease,
@@ -23,7 +24,7 @@ afterEach(async () => {
 });
 
 async function startServer(version: string): Promise<number> {
-  const { port, program } = await startRelease(version, "room:*");
+  const { port, program } = await startRelease(version, "room:*", testFolder());
   ends.push(async () => {
     program.child.kill("SIGKILL");
     await program.ended;

@@ -87,8 +87,15 @@ export function loadReleasedProvider(version: string): Promise<ClientWithProvide
 export async function startRelease(
   version: string,
   keeps: string,
+  folder: string,
 ): Promise<{ readonly port: number; readonly program: Program }> {
-  const env = { RELEASE: moduleOf(version), NAME: "n1", MESH_PORT: String(await freePort()), KEEPS: keeps };
+  const env = {
+    RELEASE: moduleOf(version),
+    NAME: "n1",
+    MESH_PORT: String(await freePort()),
+    KEEPS: keeps,
+    FOLDER: folder,
+  };
   const program = startProgram(process.execPath, [fixture("release-node.mjs")], env);
   return { port: Number((await program.line("listens")).split(" ")[1]), program };
 }
