@@ -25,7 +25,7 @@ export interface SchemaOptions {
   readonly schema?: string;
 }
 
-/** An application may pass the same object to its store and its engine. */
+/** The store's options are allowed too, because an application may use one object for both. */
 const SHARED_OPTIONS = { schema: true, url: true, client: true, prefix: true, createTables: true };
 
 /** Throws `endpoint_config_invalid`. */
