@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -16,8 +16,18 @@ it.each([["dev", "SIGTERM"], ...releaseVariants(["dev", "SIGKILL"]), ["up", "SIG
     const folder = mkdtempSync(join(tmpdir(), "simurgh-test-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const port = await freePort();
-    const args = ["--no", "simurgh", command, "examples/chat/dist/server.js", "--port", String(port)];
-    const npx = startProgram("npx", args, { SIMURGH_STORE_FOLDER: folder });
+    // In the repository itself, npx would first install it into its cache, which is slow on a busy machine.
+    mkdirSync(join(folder, "node_modules/.bin"), { recursive: true });
+    symlinkSync(main, join(folder, "node_modules/.bin/simurgh"));
+    const args = [
+      "--no",
+      "simurgh",
+      command,
+      join(root, "examples/chat/dist/server.js"),
+      "--port",
+      String(port),
+    ];
+    const npx = startProgram("npx", args, { SIMURGH_STORE_FOLDER: join(folder, "store") }, folder);
     await until(() => / listens at |^ready /m.test(npx.stdout), "the server listens", 30_000);
 
     const started = descendants(npx.pid);
