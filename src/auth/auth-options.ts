@@ -14,7 +14,7 @@ export interface TokenLifeOptions {
   readonly permissions?: PermissionSource;
   /**
    * The claims that `connect` depends on. If a renewed token changes one of them, the client reconnects, so that `connect` runs again.
-   * Default: all, except for the claim with the permissions and those that change in every token, such as `exp` and `jti`.
+   * Default: any new claim reruns `connect` on the open connection, and the client reconnects only if the assigns differ.
    */
   readonly watchedClaims?: readonly string[];
   /**

@@ -73,8 +73,6 @@ export interface SessionAttachment {
   onFrameIn?(session: AttachedSession, frame: string | Uint8Array, byteLength: number): void;
   /** Frames were queued for the client. */
   onFramesOut?(session: AttachedSession, frames: Frame | FrameBatch): void;
-  /** Fields to add to the reply to the first heartbeat of `simurgh/client`. */
-  hello?(): object;
   /** Returns true if it handles a message of the client. `channel` is undefined if the client has not joined the topic. */
   consume?(session: AttachedSession, message: Message, channel: AttachedChannel | undefined): boolean;
 
@@ -140,6 +138,8 @@ export interface AttachedSession extends SocketInfo {
   readonly assigns: object;
   /** The subject of the token, or else the result of the socket's `user` or `id`. What the client chooses is scoped to this user. */
   readonly userId: string | undefined;
+  /** Whether the handshake had nothing that tells one client from another. */
+  readonly isAnonymous: boolean;
   /** The name that `simurgh/client` sends, the same for all connections of one client. Undefined for other clients. */
   readonly clientName: string | undefined;
   /** Whether the client has asked for the changes of all its rooms. Asking after a join would cost it whole states for a round trip. */

@@ -39,6 +39,7 @@ const NO_CLOSE_CODE = 1005;
 export interface SessionStart extends SocketInfo {
   readonly assigns: object;
   readonly userId: string | undefined;
+  readonly isAnonymous: boolean;
 }
 
 /**
@@ -54,6 +55,7 @@ export class Session implements Connection, HoldingSession, JoiningSession, Sink
   readonly vsn: Vsn;
   readonly assigns: object;
   readonly userId: string | undefined;
+  readonly isAnonymous: boolean;
   readonly mount: SessionHost;
   readonly writer: SessionWriter<JoinedChannel>;
   clientName: string | undefined = undefined;
@@ -83,6 +85,7 @@ export class Session implements Connection, HoldingSession, JoiningSession, Sink
     this.vsn = start.vsn;
     this.assigns = start.assigns;
     this.userId = start.userId;
+    this.isAnonymous = start.isAnonymous;
     this.mount = mount;
     this.writer = new SessionWriter(start.vsn, sink, mount.flusher);
     this.activeAtMs = mount.clock.monotonic();
@@ -223,7 +226,7 @@ export class Session implements Connection, HoldingSession, JoiningSession, Sink
     const address = { topic, joinRef: null };
 
     if (topic === phx.topic && event === phx.heartbeat) {
-      this.writer.reply(address, ref, answerHeartbeat(this, message.payload, this.#attachments));
+      this.writer.reply(address, ref, answerHeartbeat(this, message.payload));
     } else if (event === phx.leave) {
       this.writer.reply(message, ref, OK);
     } else if (!this.#offer(message, undefined)) {

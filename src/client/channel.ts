@@ -115,6 +115,7 @@ export function createChannel(socket: Socket, topic: string) {
       handle.lease = lease;
     },
     /** For components, before their `leave`. */
+    firstPosition: () => handle.firstPosition,
     finishPushes: () => handle.finishPushes(),
     push: (event: string, payload?: unknown, options?: PushOptions) => handle.push(event, payload, options),
     on: (event: string, listener: (payload: unknown) => void) => handle.on(event, listener),

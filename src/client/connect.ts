@@ -16,8 +16,8 @@ export interface Client<App = unknown> {
   ): ClientChannel<ChannelAt<ChannelsOf<App>, Topic>>;
   /**
    * Call it when the user or their claims change. Fetches a new token; without the option `token`, reconnects with the current cookies.
-   * Refused topics are joined again. Unless the server confirms the same user and claims, the connection closes, and the data of all
-   * channels is cleared. Resolves when the server knows the user, or when a new connection is on its way.
+   * Refused topics are joined again. Unless the open connection keeps its identity, it closes, and the data of all channels is
+   * cleared. Resolves when the server knows the user, or when a new connection is on its way.
    */
   renewToken(): Promise<void>;
   /** Closes the connection for good. */
@@ -56,7 +56,9 @@ export function createClient<App>(
 
 /** It does not connect yet. */
 export function createSocket(url: string, options: ConnectOptions): Socket {
-  if (typeof options.token === "string") throw new TypeError("`token` must be a function that returns it");
+  for (const name of ["token", "user"] as const)
+    if (typeof options[name] === "string")
+      throw new TypeError(`\`${name}\` must be a function that returns it`);
 
   // A script may change its object for the next client.
   const { params = {} } = options;

@@ -28,19 +28,22 @@ export class ChannelError extends Error {
   declare readonly code: string | undefined;
   /** What is wrong with the payload, when the reason is `invalid payload`. */
   declare readonly issues: readonly Issue[];
+  /** @internal What the developer can do, if the client itself has rejected the push. */
+  declare readonly fix: string | undefined;
 
-  constructor(what: string, status: string, response?: unknown, code?: string) {
+  constructor(what: string, status: string, response?: unknown, code?: string, fix?: string) {
     const { reason, issues = [] }: Partial<ChannelError> = Object(response);
     // An application can send its own `issues`, in any shape.
     const details = Array.isArray(issues)
       ? issues.flatMap((issue) => [issue?.path ?? [], issue?.message ?? []].flat())
       : [];
-    super([what, reason ?? status, ...details].join(": "));
-    Object.assign(this, { status, response, reason, code, issues });
+    super([what, reason ?? status, ...details, fix ?? []].flat().join(": "));
+    Object.assign(this, { status, response, reason, code, issues }, fix && { fix });
   }
 }
 
 /** Why something failed, for the console. The message of a `ChannelError` has its issues, which can quote the payload. */
 export function reasonOf(error: unknown): string {
-  return error instanceof ChannelError ? (error.reason ?? error.status) : String(error);
+  if (!(error instanceof ChannelError)) return String(error);
+  return [error.reason ?? error.status, error.fix ?? []].flat().join(": ");
 }

@@ -2,14 +2,27 @@
 
 import type { ServerLimits } from "./message-rate.js";
 
-/** A connection's user, as the server sees them. */
-export interface Identity {
-  /** A socket with `auth` sends both. They are empty for a client without a token. */
-  readonly user_hash?: string | undefined;
+/** Simurgh always sends `frame_bytes`. Phoenix's response is empty. */
+export interface Hello extends Partial<ServerLimits> {
+  /** Empty for a guest. */
+  readonly user_hash?: string;
+  readonly identity?: readonly string[];
+  /** Differs if the identity or a claim does. */
   readonly claims_hash?: string;
-  /** Sent if the server can tell that two connections have the same assigns and permissions. */
-  readonly assigns_hash?: string | undefined;
+  /** Differs if any assign or a permission does. */
+  readonly assigns_hash?: string;
 }
 
-/** Simurgh always sends `frame_bytes`. Phoenix's response is empty. */
-export interface Hello extends Partial<ServerLimits>, Identity {}
+/** Whether the server has named one identity in both greetings. It has several names while a secret changes. */
+export function isSameIdentity(one: Hello, other: Hello): boolean {
+  return one === other || namesOf(one).some((name) => name !== undefined && namesOf(other).includes(name));
+}
+
+function namesOf({ identity = [], claims_hash, assigns_hash }: Hello): (string | undefined)[] {
+  return [...identity, claims_hash, assigns_hash];
+}
+
+/** A server without users can't say more than the identity. */
+export function isSameUser(one: Hello, other: Hello): boolean {
+  return one.user_hash ? one.user_hash === other.user_hash : isSameIdentity(one, other);
+}

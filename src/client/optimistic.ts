@@ -54,6 +54,12 @@ export class OptimisticChanges {
     this.#changes.delete(id);
   }
 
+  /** Without the state before, nothing tells whether the next one has a push that was sent. */
+  forgetSent(): void {
+    this.#base = undefined;
+    for (const [id, { push }] of this.#changes) if (push.transmissions > 0) this.delete(id);
+  }
+
   /** `arePushesNamed`: the server has named all pushes that have committed since the state before. */
   stateArrived(arePushesNamed: boolean): void {
     for (const change of this.#changes.values()) {

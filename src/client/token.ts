@@ -1,4 +1,3 @@
-import type { ConnectOptions } from "./options.js";
 import { after, type Cancel } from "./timer.js";
 
 /** Milliseconds until a token that could not be fetched or checked is requested again. */
@@ -14,15 +13,15 @@ interface TokenListener {
 
 /**
  * Calls the application's function `token` until it returns one. A slow call is not abandoned when the next one starts: the first
- * token wins. Without the function, the token is empty.
+ * token wins.
  */
 export class TokenRequest {
-  readonly #getToken: ConnectOptions["token"];
+  readonly #getToken: () => Promise<string>;
   readonly #listener: TokenListener;
   #isOver = false;
   #cancelTimer: Cancel | undefined;
 
-  constructor(getToken: ConnectOptions["token"], listener: TokenListener) {
+  constructor(getToken: () => Promise<string>, listener: TokenListener) {
     this.#getToken = getToken;
     this.#listener = listener;
   }
@@ -33,8 +32,8 @@ export class TokenRequest {
     const timeout = `the function \`token\` has not returned within ${tokenTimeoutMs / 1_000} seconds`;
     this.#cancelTimer = after(tokenTimeoutMs, () => this.#retry(0, new Error(timeout)));
 
-    new Promise<string | null | undefined>((resolve) => resolve(this.#getToken?.())).then(
-      (token) => this.#finish(token ?? ""),
+    this.#getToken().then(
+      (token) => this.#finish(token),
       (cause) => this.#retry(tokenRetryMs, new Error(`the function \`token\` failed: ${cause}`, { cause })),
     );
   }
@@ -58,4 +57,22 @@ export class TokenRequest {
     console.error("simurgh:", error);
     this.#listener.failed(error);
   }
+}
+
+/** The claims that differ between two JSON Web Tokens that say the same. */
+const routineClaims = { exp: 0, iat: 0, nbf: 0, jti: 0 };
+
+/** Whether two tokens have the same claims, or only the same user. Unless both are JSON Web Tokens, they must be equal. */
+export function saysSame(one: string, other: string, about: "claims" | "user"): boolean {
+  const [first, second] = [one, other].map((token) => {
+    try {
+      const claims = JSON.parse(atob(token.split(".")[1]?.replace(/-/g, "+").replace(/_/g, "/") ?? ""));
+      if (!claims.sub) return token;
+      return JSON.stringify(about === "user" ? [claims.iss, claims.sub] : { ...claims, ...routineClaims });
+    } catch {
+      // It's another kind of token.
+      return token;
+    }
+  });
+  return first === second;
 }

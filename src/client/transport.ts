@@ -1,4 +1,4 @@
-import { REFUSAL_PARAM } from "../channels/protocol/refused-connect.js";
+import { REFUSAL_PARAM, USER_PARAM } from "../channels/protocol/refused-connect.js";
 import type { ConnectOptions } from "./options.js";
 import { toBytes, toCharacters } from "./text.js";
 
@@ -20,13 +20,13 @@ export type Transport = new (url: string, protocols?: string[]) => SocketLike;
 export const heartbeat = '[null,"","phoenix","heartbeat",{}]';
 
 /** The URL of one attempt to connect. Throws what the application's function throws. */
-export function urlOf(address: string, params: ConnectOptions["params"]): string {
+export function urlOf(address: string, params: ConnectOptions["params"], user?: string): string {
   const given = typeof params === "function" ? params() : params;
-  const pairs = Object.entries({ ...given, [REFUSAL_PARAM]: "1", vsn: "2.0.0" });
+  const pairs = Object.entries({ ...given, [USER_PARAM]: user, [REFUSAL_PARAM]: "1", vsn: "2.0.0" });
 
   // React Native's `URLSearchParams` does not escape the values.
   const sent = pairs.filter(([, value]) => value !== undefined && value !== null);
-  return `${address}?${sent.map((pair) => pair.map(encodeURIComponent).join("=")).join("&")}`;
+  return `${address}?${sent.map((pair) => pair.map((text) => encodeURIComponent(String(text))).join("=")).join("&")}`;
 }
 
 /** Opens a WebSocket. Throws if the address is not valid, or if the runtime has no `WebSocket`. */

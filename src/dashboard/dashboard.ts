@@ -95,6 +95,7 @@ export class Dashboard {
       reportError: () => {},
       counters,
       metrics,
+      identityKeys: core.identityKeys,
       flusher,
       pacer: new Pacer(systemClock),
       blocking: new BlockingWatch(systemClock, logger, coreWaitMs),

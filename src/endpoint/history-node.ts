@@ -42,6 +42,8 @@ interface Opened extends HistoryPlace {
 
 /** Decides where a node keeps its history: in a store on a server, in the outbox's database, in the engine, in files, or in memory. */
 export class HistoryNode implements StoreUser {
+  /** Whether the history is in the endpoint's store. */
+  usesStore = false;
   readonly #history: NodeHistory;
   readonly #context: Context;
   readonly #notices: Notices;
@@ -162,6 +164,7 @@ export class HistoryNode implements StoreUser {
     if (store?.history === undefined) return undefined;
 
     const isOfEndpoint = store === this.#context.store;
+    this.usesStore = isOfEndpoint;
     const { rooms, claim } = isOfEndpoint ? this.#context : {};
     const identity = (await rooms?.storeIdentity()) ?? (await identifyStore(store, claim, this.#context));
     return this.#open(store, `${store.name}: ${identity}`);

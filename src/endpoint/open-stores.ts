@@ -1,7 +1,7 @@
 import { LOG_MS } from "../rooms/record.js";
 import { withTimeouts } from "../rooms/storage/open-store.js";
 import type { StoreClaim } from "../rooms/storage/store-claim.js";
-import type { Store } from "../rooms/store.js";
+import type { RoomStore, Store } from "../rooms/store.js";
 import { reconnectPauseMs } from "../shared/backoff.js";
 import type { Clock } from "../shared/clock.js";
 import { isStoreUnreachable, plainMessageOf, SimurghError } from "../shared/errors.js";
@@ -38,20 +38,26 @@ interface StoreContext {
   isStarting(): boolean;
 }
 
-/** For a node that has history but no rooms. Joins the claim, which is a record among the rooms, and resolves with their identity. */
-export async function identifyStore(
+/** Opens the rooms of a store for one task, on a node that has none. The nodes keep their own records there. */
+export async function withRooms<Result>(
+  store: Store,
+  { clock, logger }: Pick<StoreContext, "clock" | "logger">,
+  use: (rooms: RoomStore) => Promise<Result>,
+): Promise<Result> {
+  const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
+  return use(withTimeouts(rooms, clock, CLAIM_REQUEST_MS)).finally(() => rooms.close());
+}
+
+/** For a node that has history but no rooms. Joins the claim, and resolves with the identity of the rooms. */
+export function identifyStore(
   store: Store,
   claim: StoreClaim | undefined,
-  { clock, logger }: Pick<StoreContext, "clock" | "logger">,
+  context: Pick<StoreContext, "clock" | "logger">,
 ): Promise<string> {
-  const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
-
-  try {
-    await claim?.join(withTimeouts(rooms, clock, CLAIM_REQUEST_MS));
+  return withRooms(store, context, async (rooms) => {
+    await claim?.join(rooms);
     return rooms.identity;
-  } finally {
-    await rooms.close();
-  }
+  });
 }
 
 /** For a node that needs its store only once it revokes a token, such as a worker. Only another cluster's claim stops its start. */

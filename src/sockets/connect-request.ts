@@ -56,6 +56,17 @@ export interface ConnectInfo {
   readonly session: unknown;
 }
 
+/** What `connect` has read of `info`. */
+export interface ReadInfo {
+  peer?: ConnectInfo["peer"];
+  uri?: string;
+  /** Null: the header wasn't sent. */
+  headers?: Record<string, string | null>;
+  hasAllHeaders?: true;
+  /** Whether the session has turned out to be `null` or `undefined`. */
+  lacksSession?: true;
+}
+
 /** One header as text: the first when it was sent several times. */
 export function header(handshake: Pick<Handshake, "headers">, name: string): string | undefined {
   const value = handshake.headers[name];

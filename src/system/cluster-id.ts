@@ -51,6 +51,10 @@ export interface ClusterIdentity {
   leaseId(store: string): string;
   /** They don't depend on the store, so a cluster also recognizes a backup of it. */
   readonly claimIds: ClaimIds;
+  /** Those of the engine and of the variables, which all nodes have. */
+  readonly secrets: readonly string[];
+  /** Whether the cluster has the same secret at its next start. */
+  readonly hasLastingSecret: boolean;
 }
 
 /** `keyBase` is the application's own `secretKeyBase`. Throws `endpoint_config_invalid` for invalid variables. */
@@ -76,6 +80,8 @@ export function clusterIdentity(
       known: [...secrets, ...keyBases, ...accepted].map(claimIdOf),
       isDev,
     },
+    secrets: [...secrets, ...accepted],
+    hasLastingSecret: lasting !== undefined,
   };
 }
 

@@ -65,6 +65,8 @@ export function createSignIn(node: Pick<NodeContext, "name" | "secretKeyBase" | 
           typing: false,
         };
       },
+      // The node and the time differ for each connection. A message belongs to its visitor alone.
+      identity: () => null,
     }),
     serve: (next) => (incoming, response) => {
       if (incoming.url !== signInPath || incoming.method !== "POST") return next(incoming, response);

@@ -27,7 +27,7 @@ export class OwnCaret {
       event: events.awareness,
       slot: this.#secret,
       removal: () => this.#payloadOf(null),
-      // The state belongs to the `Awareness`, which the editor keeps.
+      // The provider stops it while another user is connected, and the editor keeps its `Awareness`.
       isOfUser: false,
     });
   }

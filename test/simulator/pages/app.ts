@@ -1,8 +1,17 @@
 import { z } from "zod";
-import { channel, error, socket } from "../../../src/index.js";
+import {
+  channel,
+  type EndpointOptions,
+  error,
+  refuse,
+  type Socket,
+  socket,
+  type TokenVerifier,
+} from "../../../src/index.js";
 import { withDocument } from "../../../src/yjs.js";
 import { jsonVerifier } from "../../support/auth/json-tokens.js";
 import { delay } from "../../support/rooms/room-cluster.js";
+import { userOf } from "./model.js";
 
 /** `who` is the user and the role. */
 type Assigns = { who: string };
@@ -64,27 +73,48 @@ export function createApp() {
       ch.push("note", { id, for: ch.assigns.who });
     });
 
-  const shelves = channel<{ note: Note }, Assigns & { shelf?: number }>()
-    .history("note")
-    .join(z.object({ shelf: z.number() }), (ch, { shelf }) => {
-      ch.assigns.shelf = shelf;
+  const desk = channel<{ note: { org: number } }, Assigns & { org?: number }>()
+    .join(z.object({ org: z.number() }), (ch, { org }) => {
+      ch.assigns.org = org;
+      return { org };
     })
-    .on("count", () => delay(800))
-    .on("put", z.object({ id: z.number(), shelf: z.number() }), async (ch, { id, shelf }) => {
-      if (shelf !== ch.assigns.shelf) misplaced.push(id);
+    .on("invoice", z.object({ id: z.number(), org: z.number() }), async (ch, { id, org }) => {
+      if (org !== ch.assigns.org) misplaced.push(id);
       await delay(50);
+      ch.push("note", { org });
     });
 
-  const app = socket({
-    auth: { verifier: jsonVerifier, permissions: "may" },
-    connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}` }),
-  })
-    .channel("room:*", room)
-    .channel("chat:*", chat)
-    .channel("plain:*", plain)
-    .channel("shelves:*", shelves)
-    .channel("staff", plain)
-    .channel("doc", withDocument(channel().join(() => ({ canWrite: true }))));
+  const doc = withDocument(channel().join(() => ({ canWrite: true })));
 
-  return { app, runs, misplaced };
+  const withChannels = (base: Socket<Assigns>) =>
+    base
+      .channel("room:*", room)
+      .channel("chat:*", chat)
+      .channel("plain:*", plain)
+      .channel("desk:*", desk)
+      .channel("staff", plain)
+      .channel("doc", doc);
+
+  const verifier: TokenVerifier = {
+    verify: (text) =>
+      jsonVerifier.verify(
+        text.startsWith("{") ? text : Buffer.from(text.split(".")[1] ?? "", "base64url").toString(),
+      ),
+  };
+  const ofTokens = socket({
+    auth: { verifier, permissions: "may" },
+    connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}`, since: new Date() }),
+  });
+  const ofCookies = socket({
+    connect: ({ info }) =>
+      typeof info.session === "string" ? { who: info.session, random: Math.random() } : refuse(),
+    user: ({ assigns }) => userOf(assigns.who),
+    identity: ({ assigns }) => assigns.who,
+  });
+
+  const sockets: EndpointOptions["sockets"] = {
+    "/socket": { socket: withChannels(ofTokens), longpoll: true },
+    "/cookies": { socket: withChannels(ofCookies), longpoll: true, session: ({ cookie }) => cookie },
+  };
+  return { sockets, runs, misplaced };
 }

@@ -2,6 +2,7 @@ import { bindingsByTopic, type UntypedChannelBinding } from "../../../src/client
 import type { AnyChannels } from "../../../src/client/types.js";
 import type { Client } from "../../../src/client.js";
 import type { Note } from "./app.js";
+import type { Framework, Shown } from "./frameworks.js";
 import type { Model } from "./model.js";
 
 /** A part of a page that uses one topic. It shows each value to the model. */
@@ -22,23 +23,37 @@ export function mountBinding(client: Client<AnyChannels>, topic: string, model: 
   return show(bindingOf(topic), topic, model);
 }
 
-/** A chat window as the hooks make it. Each chat needs its own params. */
-export function mountChatWindow(client: Client<AnyChannels>, firstTopic: string, model: Model): Component {
-  let key = firstTopic;
-  const bindingOf = bindingsByTopic(client, () => ({ key, since: "-500" }));
+/** Each chat needs its own params. */
+export function mountChatWindow(
+  client: Client<AnyChannels>,
+  firstTopic: string,
+  model: Model,
+  framework: Framework,
+): Component {
+  let shown: Shown = { topic: firstTopic, status: "joining", reply: undefined, notes: [] };
+  let judge = model.listJudge(firstTopic);
 
-  function open(topic: string): Component {
-    key = topic;
-    const shown = show(bindingOf(topic), topic, model);
+  const window = framework(client, firstTopic, (next) => {
+    if (next.topic !== shown.topic) judge = model.listJudge(next.topic);
+    shown = next;
+    model.see(next.topic, next.reply);
+    judge(next.notes);
+  });
+
+  function at(topic: string): Component {
     return {
-      ...shown,
+      ...window,
+      topic,
+      isBinding: true,
+      get: () => ({ ...shown, state: undefined }),
+      notes: () => shown.notes,
       moveTo(next) {
-        shown.unmount();
-        return open(next);
+        window.open(next);
+        return at(next);
       },
     };
   }
-  return open(firstTopic);
+  return at(firstTopic);
 }
 
 function show(binding: UntypedChannelBinding, topic: string, model: Model): Component {

@@ -6,6 +6,8 @@ import type { Note, View } from "./app.js";
 /** What the manual allows after an event, until the page has recovered from it. */
 export type Allowance = "plain pushes fail" | "all pushes fail" | "lists are hidden" | "lists start again";
 
+export const userOf = (who: string): string => who.split(" ")[0] ?? "";
+
 interface Period {
   readonly allowance: Allowance;
   untilMs: number;

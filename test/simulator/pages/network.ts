@@ -15,6 +15,8 @@ export class Network {
   /** Connections that the server has accepted. */
   connects = 0;
   blocksWebSockets = false;
+  /** Returns the cookie that the browser has now. */
+  cookie = (): string | undefined => undefined;
   readonly #cluster: RoomCluster;
   readonly #prng: Prng;
   /** Ends each open socket and request. */
@@ -59,7 +61,7 @@ export class Network {
   poll(url: string, { method = "GET", headers, body = "", signal }: RequestInit): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const node = this.#pickNode();
-      const longPoll = node?.core.longPolls[0];
+      const longPoll = node?.core.longPolls[mountIndexOf(url)];
       const gone = new AbortController();
       const cut = () => {
         this.#open.delete(cut);
@@ -70,7 +72,11 @@ export class Network {
       this.#open.set(cut, node);
       signal?.addEventListener("abort", cut);
 
-      const request = { ...handshakeOf(url, Object(headers)), method, gone: gone.signal };
+      const request = {
+        ...handshakeOf(url, { ...Object(headers), cookie: this.cookie() }),
+        method,
+        gone: gone.signal,
+      };
       const exchange = async () => {
         await delay(this.#latencyMs());
         if (gone.signal.aborted) return;
@@ -90,7 +96,8 @@ export class Network {
 
   #dial(socket: SocketLike, url: string, protocols: string[]): Pick<SocketLike, "send" | "close"> {
     const node = this.blocksWebSockets ? undefined : this.#pickNode();
-    const mount = node?.core.mounts[0];
+    const mount = node?.core.mounts[mountIndexOf(url)];
+    const cookie = this.cookie();
     if (node === undefined || mount === undefined) throw new Error("no connection");
 
     let session: Session | undefined;
@@ -104,7 +111,7 @@ export class Network {
 
     up(async () => {
       const offered = protocols.length > 0 ? { "sec-websocket-protocol": protocols.join(", ") } : {};
-      const handshake = handshakeOf(url, offered);
+      const handshake = handshakeOf(url, { ...offered, cookie });
       const decision = await admitHandshake(mount, handshake);
       if (decision.kind === "refused") return down(() => cut(REFUSED_CODE, toldReason(decision, handshake)));
 
@@ -143,13 +150,17 @@ export class Network {
   }
 }
 
+function mountIndexOf(url: string): number {
+  return new URL(url).pathname.startsWith("/cookies") ? 1 : 0;
+}
+
 function handshakeOf(url: string, headers: Handshake["headers"]): Handshake {
   const { pathname, search, host } = new URL(url);
   return {
     transport: "websocket",
     method: "GET",
     target: pathname + search,
-    headers: { host, ...headers },
+    headers: { host, origin: `http://${host}`, ...headers },
     peer: { address: "127.0.0.1", port: 0 },
     secure: false,
     gone: new AbortController().signal,

@@ -2,17 +2,22 @@ import { vi } from "vitest";
 import { channel } from "../../../src/index.js";
 import { systemClock } from "../../../src/system/clock.js";
 import { systemRandom } from "../../../src/system/random.js";
+import { documentProvider } from "../../../src/yjs-client.js";
 import { Prng } from "../../support/prng.js";
 import type { RoomCluster } from "../../support/rooms/room-cluster.js";
 import { createApp, type View } from "./app.js";
 import { mountBinding } from "./component.js";
-import { checkPushes, checkValues, type ServerData } from "./final-checks.js";
+import { editorsIn } from "./editors.js";
+import { checkEditors, checkPushes, checkValues, type ServerData } from "./final-checks.js";
+import { userOf } from "./model.js";
 import { Network } from "./network.js";
-import { LOCKED_CHATS, Page } from "./page.js";
+import { LOCKED_CHATS, Page, type Proof } from "./page.js";
 import { pass, settled } from "./time.js";
 
 const STEPS = 120;
 const TOPICS = ["room:1", "room:2", "chat:1", "chat:2", "plain:1", "plain:2", ...LOCKED_CHATS];
+
+const PROOFS: readonly Proof[] = ["an opaque token", "a JSON Web Token", "a cookie"];
 
 type Action = (page: Page, prng: Prng, id: number) => void;
 
@@ -43,6 +48,21 @@ function otherAccount({ name, account }: Page, prng: Prng) {
   return { user: name + prng.between(1, 3) };
 }
 
+function openChatAndRenew(page: Page, prng: Prng, id: number): void {
+  page.sendAndOpenChat(prng.pick(LOCKED_CHATS) ?? "", id);
+  void page.renew();
+}
+
+/** A cookie's user can change at any time, because the page says whom it expects. It hears of the change later. */
+function changeInAnotherTab(page: Page, prng: Prng): void {
+  const changes = otherAccount(page, prng);
+  const { authors } = page.model;
+  if (page.proof === "a cookie" && changes.user === undefined && !page.isCalm) return;
+
+  page.change(changes);
+  if (page.proof === "a cookie" && changes.user !== undefined) page.model.authors = authors;
+}
+
 /** With their weights. */
 const actions: Record<string, readonly [number, Action]> = {
   push: [40, push],
@@ -53,9 +73,13 @@ const actions: Record<string, readonly [number, Action]> = {
   ],
   unmount: [10, unmount],
   "send and open a chat": [10, (page, prng, id) => page.sendAndOpenChat(prng.pick(LOCKED_CHATS) ?? "", id)],
-  "push and rejoin": [6, (page, _prng, id) => page.shelves.fill(id)],
+  invoice: [10, (page, _prng, id) => page.desk.invoice(id)],
+  "switch by rejoin": [3, (page) => page.desk.switchBy("rejoin")],
+  "switch by renewToken": [2, (page) => page.desk.switchBy("renewToken")],
+  "switch by a claim": [2, (page) => page.proof === "a cookie" || page.desk.switchBy("a claim")],
+  "open a chat and renew": [3, openChatAndRenew],
   cursor: [4, (page, _prng, id) => page.moveCursor(id)],
-  type: [4, (page, _prng, id) => page.type(id)],
+  type: [4, (page, _prng, id) => page.editors.type(id)],
   drop: [4, drop],
   "wake up": [2, (page) => page.wakeUp()],
   "new address": [6, (page) => page.ipaddr++],
@@ -64,7 +88,7 @@ const actions: Record<string, readonly [number, Action]> = {
   "sign in": [2, (page, prng) => page.signIn(otherAccount(page, prng))],
   "sign out": [1, (page) => page.signIn({ isSignedIn: false })],
   permissions: [1, (page) => page.signIn({ isStaff: !page.account.isStaff })],
-  "change in another tab": [1, (page, prng) => page.isCalm && page.change(otherAccount(page, prng))],
+  "change in another tab": [2, changeInAnotherTab],
 };
 
 /** Each run leaves out half of the rare actions. With all of them, one would often excuse what another has lost. */
@@ -81,21 +105,38 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
   vi.spyOn(Math, "random").mockImplementation(() => noise.fraction());
   vi.spyOn(systemRandom, "bytes").mockImplementation((length) => noise.bytes(length));
 
-  const { app, runs, misplaced } = createApp();
-  const sockets = { "/socket": { socket: app, longpoll: true } };
-  const startNode = () =>
-    cluster.start(channel().join(), { sockets, secretKeyBase: "k".repeat(64), history: { ttlMs: 600_000 } });
+  const { sockets, runs, misplaced } = createApp();
+  const sentAs = new Map<number, Set<string>>();
+
+  async function startNode(): Promise<void> {
+    const options = { sockets, secretKeyBase: "k".repeat(64), history: { ttlMs: 600_000 } };
+    const { core } = await cluster.start(channel().join(), options);
+
+    for (const { sessionListeners } of core.mounts)
+      sessionListeners.add((session) =>
+        session.attach({
+          onFrameIn({ assigns }, frame) {
+            for (const id of editorsIn(String(frame)))
+              sentAs.set(id, (sentAs.get(id) ?? new Set<string>()).add(userOf(Object(assigns).who)));
+          },
+        }),
+      );
+  }
   await startNode();
   await startNode();
 
-  const pages = ["ada", "omar"].map((name) => new Page(name, new Network(cluster, noise), noise));
+  const pages = ["ada", "omar"].map(
+    (name) => new Page(name, new Network(cluster, noise), noise, prng.pick(PROOFS) ?? "a cookie"),
+  );
   for (const { network } of pages) network.blocksWebSockets = prng.chance(0.25);
   vi.stubGlobal("fetch", (url: string, init: RequestInit) =>
     pages.find(({ name }) => name === new URL(url).host)?.network.poll(url, init),
   );
 
   const startMs = systemClock.now();
-  const trace = pages.map(({ name, network }) => `${name} polls: ${network.blocksWebSockets}`);
+  const trace = pages.map(
+    ({ name, network, proof }) => `${name} has ${proof}, and polls: ${network.blocksWebSockets}`,
+  );
   const note = (line: string) => trace.push(`${systemClock.now() - startMs} ms: ${line}`);
 
   async function watch(durationMs: number): Promise<void> {
@@ -127,7 +168,7 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
 
     const action = prng.pick(weighted);
     if (page === undefined || action === undefined) throw new Error("nothing to pick");
-    if (!page.account.isSignedIn && prng.chance(0.3)) {
+    if (needsSignIn(page) && prng.chance(0.3)) {
       note(`${page.name} signs in again`);
       page.signIn({ isSignedIn: true });
     }
@@ -135,7 +176,7 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
     action.run(page, prng, step);
   }
 
-  for (const one of pages) if (!one.account.isSignedIn) one.signIn({ isSignedIn: true });
+  for (const one of pages) if (needsSignIn(one)) one.signIn({ isSignedIn: true });
   await watch(35_000);
   const server = { runs, ...(await readServer(cluster, noise)) };
 
@@ -143,6 +184,15 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
     checkPushes(one, server);
     checkValues(one, pages, server);
   }
+
+  // Each user returns for their unsaved edits.
+  for (const user of [1, 2, 3]) {
+    for (const one of pages) one.signIn({ user: one.name + user });
+    await watch(6_000);
+  }
+  const { typed } = await readServer(cluster, noise);
+  for (const one of pages) checkEditors(one, sentAs, typed);
+
   const violations = pages.flatMap(({ name, model }) => model.violations.map((line) => `${name}, ${line}`));
   violations.push(...misplaced.map((id) => `push ${id} has run with the params of another join`));
   for (const one of pages) one.close();
@@ -152,9 +202,17 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
   return { violations, confirmed, trace };
 }
 
+function needsSignIn({ account, proof, believedUser }: Page): boolean {
+  return !account.isSignedIn || (proof === "a cookie" && believedUser !== account.user);
+}
+
 /** What a new client gets. */
-async function readServer(cluster: RoomCluster, prng: Prng): Promise<Omit<ServerData, "runs">> {
-  const page = new Page("reader", new Network(cluster, prng), prng);
+async function readServer(
+  cluster: RoomCluster,
+  prng: Prng,
+): Promise<Omit<ServerData, "runs"> & { typed: unknown[] }> {
+  const page = new Page("reader", new Network(cluster, prng), prng, "an opaque token");
+  const provider = documentProvider(page.client, "doc");
   const components = TOPICS.map((topic) => mountBinding(page.client, topic, page.model));
   await settled(page.board.join());
   await pass(2_000);
@@ -166,6 +224,8 @@ async function readServer(cluster: RoomCluster, prng: Prng): Promise<Omit<Server
     if (topic.startsWith("chat")) chats.set(topic, notes?.().map(({ id }) => id) ?? []);
   }
 
+  const typed = provider.doc.getArray("typed").toArray();
+  provider.destroy();
   page.close();
-  return { rooms, chats };
+  return { rooms, chats, typed };
 }

@@ -1,0 +1,126 @@
+/** Tells a client whether two of its connections are the same to the application, without showing it the assigns. */
+
+import { hashOf } from "../auth/claims-hash.js";
+import type { Credential } from "../auth/mount-auth.js";
+import type { ReportError } from "../shared/error-hook.js";
+import { stackOf } from "../shared/errors.js";
+import type { Logger } from "../shared/logger.js";
+import { requireSync } from "../shared/result.js";
+import { comparableData, IncomparableError } from "./comparable-data.js";
+import type { AnySocket } from "./socket-definition.js";
+
+export interface IdentitySigner {
+  /** One signature for each key. Two nodes of a cluster have at least one key in common. */
+  sign(text: string): readonly string[];
+  /** A name that no other connection gets. */
+  createName(): string;
+}
+
+export interface IdentifiedSession {
+  readonly assigns: object;
+  readonly id: string | undefined;
+  readonly userId: string | undefined;
+  /** Whether the handshake had nothing that tells one client from another. */
+  readonly isAnonymous: boolean;
+}
+
+/** As the greeting has it. */
+export interface Identity {
+  /** Empty without a user. */
+  readonly user_hash: string;
+  /** Two connections have the same identity if they have one of these in common. */
+  readonly identity: readonly string[];
+  /** Differs if the identity or a claim does. */
+  readonly claims_hash: string | undefined;
+  /** Differs if any assign or a permission does. Undefined in doubt. */
+  readonly assigns_hash?: string | undefined;
+}
+
+interface IdentityContext {
+  readonly path: string;
+  readonly socket: AnySocket;
+  readonly identityKeys: IdentitySigner;
+  readonly logger: Logger;
+  readonly reportError: ReportError;
+}
+
+const ANONYMOUS: Identity = { user_hash: "", identity: [""], claims_hash: "" };
+
+/** Without assigns there is nothing to guess, and an identity outlasts every key. */
+export function needsKey({ connect, identity, auth }: AnySocket): boolean {
+  return (connect ?? identity ?? auth?.watchedClaims) !== undefined;
+}
+
+/** Never throws. In doubt, the connection gets an identity of its own. */
+export function identify(
+  context: IdentityContext,
+  session: IdentifiedSession,
+  credential: Credential | undefined,
+): Identity {
+  if (session.isAnonymous) return ANONYMOUS;
+
+  const { socket, identityKeys } = context;
+  const { userId } = session;
+  const description = describe(context, session, credential) ?? identityKeys.createName();
+
+  return {
+    user_hash: userId === undefined ? "" : hashOf(userId),
+    identity: needsKey(socket) ? identityKeys.sign(description) : [description],
+    claims_hash: identityKeys.sign(`${description} ${credential?.claimsHash}`)[0],
+    assigns_hash: credential && assignsHash(context, session, credential),
+  };
+}
+
+function describe(
+  { path, socket, logger, reportError }: IdentityContext,
+  { assigns, userId }: IdentifiedSession,
+  credential: Credential | undefined,
+): string | undefined {
+  try {
+    if (socket.identity !== undefined) {
+      const stated = requireSync("identity", socket.identity({ assigns }));
+      // The application has chosen this date.
+      return hashOf([path, userId, comparableData(stated, "identity()", "count")]);
+    }
+
+    // A claim that the application has named counts, even if it doesn't reach the assigns.
+    const watched = socket.auth?.watchedClaims?.length ? credential?.claimsHash : undefined;
+    return hashOf([path, userId, comparableData(assigns, "assigns", "ignore"), watched]);
+  } catch (cause) {
+    if (cause instanceof IncomparableError) {
+      logger.warn("assigns cannot be compared, so each reconnect ends a client's pushes and lists", {
+        path,
+        reason: cause.message,
+        fix: "set the socket's identity option to what counts besides the user, such as an organization's id",
+      });
+    } else {
+      logger.error("identity crashed", { path, error: stackOf(cause) });
+      reportError(cause, { kind: "connect", user: userId });
+    }
+    return undefined;
+  }
+}
+
+/** 0.7 has the same hash, so a page keeps its identity during that deploy. */
+function assignsHash(
+  { path, socket, identityKeys }: IdentityContext,
+  { assigns, id }: IdentifiedSession,
+  { subject, permissions, claimsHash }: Credential,
+): string | undefined {
+  if (!subject) return undefined;
+
+  try {
+    const all = {
+      path,
+      subject,
+      id,
+      assigns,
+      permissions,
+      watched: socket.auth?.watchedClaims && claimsHash,
+    };
+    return identityKeys.sign(hashOf(comparableData(all, "", "count")))[0];
+  } catch {
+    // The field is optional, and `describe` has reported what matters.
+    return undefined;
+  }
+}
