@@ -26,3 +26,9 @@ function namesOf({ identity = [], claims_hash, assigns_hash }: Hello): (string |
 export function isSameUser(one: Hello, other: Hello): boolean {
   return one.user_hash ? one.user_hash === other.user_hash : isSameIdentity(one, other);
 }
+
+/** With another key, every hash differs, which says nothing. */
+export function haveOtherClaims(one: Hello, other: Hello): boolean {
+  const canCompare = one.claims_hash && other.claims_hash && one.identity?.[0] === other.identity?.[0];
+  return Boolean(canCompare) && one.claims_hash !== other.claims_hash;
+}

@@ -103,7 +103,7 @@ export function createApp() {
   };
   const ofTokens = socket({
     auth: { verifier, permissions: "may" },
-    connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}`, since: new Date() }),
+    connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}` }),
   });
   const ofCookies = socket({
     connect: ({ info }) =>

@@ -53,6 +53,15 @@ function openChatAndRenew(page: Page, prng: Prng, id: number): void {
   void page.renew();
 }
 
+/** Only a token that is fetched after the change can tell of it. */
+function switchByClaim(page: Page, prng: Prng, id: number): void {
+  if (page.proof === "a cookie" || !page.isCalm) return;
+
+  if (prng.chance(0.5)) drop(page, prng);
+  page.desk.invoice(id);
+  page.desk.switchBy("a claim");
+}
+
 /** A cookie's user can change at any time, because the page says whom it expects. It hears of the change later. */
 function changeInAnotherTab(page: Page, prng: Prng): void {
   const changes = otherAccount(page, prng);
@@ -76,7 +85,7 @@ const actions: Record<string, readonly [number, Action]> = {
   invoice: [10, (page, _prng, id) => page.desk.invoice(id)],
   "switch by rejoin": [3, (page) => page.desk.switchBy("rejoin")],
   "switch by renewToken": [2, (page) => page.desk.switchBy("renewToken")],
-  "switch by a claim": [2, (page) => page.proof === "a cookie" || page.desk.switchBy("a claim")],
+  "switch by a claim": [3, switchByClaim],
   "open a chat and renew": [3, openChatAndRenew],
   cursor: [4, (page, _prng, id) => page.moveCursor(id)],
   type: [4, (page, _prng, id) => page.editors.type(id)],
