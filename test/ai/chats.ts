@@ -60,7 +60,9 @@ export async function startRoom({ ai }: Sdk, answer: Required<Options>["answer"]
     ...options,
   });
   const logger = { debug() {}, info() {}, warn: vi.fn(), error: vi.fn() };
-  const sockets = { "/socket": socket().channel("ai", assistant) };
+  const sockets = {
+    "/socket": socket({ connect: ({ params }) => ({ user: params.user }) }).channel("ai", assistant),
+  };
   const endpoint = createEndpoint({ sockets, store: memoryStore(), logger });
   const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
   onTestFinished(() => endpoint.stop());

@@ -209,8 +209,12 @@ describe("the data of a request", () => {
   it("isn't sent if the user changes while the transport waits for its body", async () => {
     const model = vi.fn(says);
     const room = await startRoom(sdk, model, { bodySchema });
-    const body = (): Promise<object> => client.renewToken().then(() => ({ key: "of the previous user" }));
-    const { chat, client, states } = openTab(sdk, room.url, "ai", {}, { body });
+    async function body(): Promise<object> {
+      params.user = "omar";
+      await client.renewToken();
+      return { key: "of the previous user" };
+    }
+    const { chat, client, params, states } = openTab(sdk, room.url, "ai", {}, { body });
     await eventually(() => states.length).toBeGreaterThan(0);
 
     await chat.sendMessage({ text: "A" });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { TokenLifeOptions } from "../../src/auth/auth-options.js";
 import { claimsHasher } from "../../src/auth/claims-hash.js";
-import { channel, socket } from "../../src/index.js";
+import { channel, refuse, socket } from "../../src/index.js";
 import { type Claims, jsonToken, jsonVerifier, withToken } from "../support/auth/json-tokens.js";
 import { startNode } from "../support/channels/node.js";
 import { deferred } from "../support/wait.js";
@@ -15,7 +15,7 @@ async function connectWith(first: Claims, options: TokenLifeOptions = {}) {
     .on("delete", (ch) => void handledAs.push(ch.assigns.role));
   const app = socket({
     auth: { verifier: jsonVerifier, ...options },
-    connect: ({ token }) => ({ role: token.claims.role }),
+    connect: ({ token }) => (token.claims.banned ? refuse() : { role: token.claims.role }),
   }).channel("room", room);
 
   const node = await startNode(app, { checkOrigin: false });
@@ -33,10 +33,10 @@ describe("a renewed token", () => {
   const cases: readonly (readonly [string, Claims, Claims, TokenLifeOptions])[] = [
     ["another role", { role: "admin" }, { role: "guest" }, {}],
     ["a claim less", { role: "admin" }, {}, {}],
-    ["a claim more", {}, { banned: true }, {}],
-    ["another nested value", { org: { id: 1 } }, { org: { id: 2 } }, {}],
-    ["a number instead of its text", { org: "1" }, { org: 1 }, {}],
-    ["another order of a list", { orgs: [1, 2] }, { orgs: [2, 1] }, {}],
+    ["a claim that connect refuses", {}, { banned: true }, {}],
+    ["another nested value", { role: { id: 1 } }, { role: { id: 2 } }, {}],
+    ["a number instead of its text", { role: "1" }, { role: 1 }, {}],
+    ["another order of a list", { role: [1, 2] }, { role: [2, 1] }, {}],
     ["another watched claim", { role: "admin" }, { role: "guest" }, { watchedClaims: ["role"] }],
     ["another routine claim that is watched", { fva: [1] }, { fva: [2] }, { watchedClaims: ["fva"] }],
   ];
@@ -52,6 +52,7 @@ describe("a renewed token", () => {
 
   const routine: typeof cases = [
     ["other times and another id", { exp: 9e9, nbf: 1, jti: "a" }, { exp: 8e9, nbf: 2, jti: "b" }, {}],
+    ["a claim that connect doesn't read", { ipaddr: 1 }, { ipaddr: 2 }, {}],
     ["Clerk's counter", { fva: [7, -1] }, { fva: [8, -1] }, {}],
     ["Entra's opaque claims", { aio: "a", rh: "a", uti: "a" }, { aio: "b", rh: "b", uti: "b" }, {}],
     ["OpenID's hashes", { at_hash: "a", nonce: "a" }, { at_hash: "b" }, {}],

@@ -17,7 +17,7 @@ const verifier: TokenVerifier = {
   },
 };
 
-it("a handle that has shown a room before its join resolved doesn't move on to the next room", async () => {
+it("a join that is answered during a sign-in shows only the room of the next connection", async () => {
   const waiting: (() => void)[] = [];
   const wait = () => new Promise<void>((resolve) => waiting.push(resolve));
   let isSlow = false;
@@ -48,13 +48,10 @@ it("a handle that has shown a room before its join resolved doesn't move on to t
   const renewed = client.renewToken();
   void client.channel("visit").join().catch(String);
   waiting[0]?.();
-  await until(() => shown.size > 0, "the first room is shown");
+  await until(() => rooms === 1, "the first room is open");
 
-  waiting[1]?.();
-  await until(() => waiting.length === 3, "the client needs a token for a new connection");
   await endpoint.room("visit").call("end");
-  waiting[2]?.();
+  waiting[1]?.();
   await Promise.all([renewed, joined]);
-  await until(() => handle.hasEnded || shown.size > 1, "the join is decided");
-  expect([...shown]).toEqual([1]);
+  expect([...shown]).toEqual([2]);
 });

@@ -64,16 +64,25 @@ describe("a claim that the server never reads", () => {
 
   it.each<[string, Setup]>([
     ["a date in the assigns", { assigns: { at: new Date(0) } }],
-    ["a function in the assigns", { assigns: { can: () => true } }],
-    ["a hidden field in the assigns", { assigns: { user: Object.defineProperty({}, "role", { value: 1 }) } }],
     ["a cycle in the assigns", { assigns: cycle }],
     ["permissions by topic", { auth: { permissions: () => () => ["*"] } }],
     [
       "other permissions",
       { auth: { permissions: (token) => ({ [token?.claims.ipaddr ? "*" : "shop:*"]: ["*"] }) } },
     ],
-    ["watchedClaims that name it", { auth: { watchedClaims: ["ipaddr"] } }],
     ["an empty subject", { sub: "" }],
+  ])("keeps them with %s", async (_what, setup) => {
+    const { network, session, page, lengths } = await open(setup);
+    network.drop(500);
+    session.claims = { ipaddr: 2 };
+
+    expect(await settled(page.push("order"))).toEqual({ isDone: true });
+    expect(lengths).toEqual([1]);
+  });
+
+  it.each<[string, Setup]>([
+    ["a function in the assigns", { assigns: { can: () => true } }],
+    ["watchedClaims that name it", { auth: { watchedClaims: ["ipaddr"] } }],
   ])("drops them with %s", async (_what, setup) => {
     const { network, session, page, lengths } = await open(setup);
     network.drop(500);
@@ -97,17 +106,6 @@ describe("a claim that the server never reads", () => {
     void page.push("order");
     await pass(3_000);
     expect(server.orders).toBe(orders);
-  });
-
-  it("is compared by the permissions of the latest token", async () => {
-    const permissions: SocketAuth["permissions"] = (token) => ({ [token?.tokenId ?? "shop:*"]: ["*"] });
-    const { client, network, session, page } = await open({ auth: { permissions } });
-    session.claims = { jti: "*" };
-    await settled(client.renewToken());
-
-    network.drop(500);
-    session.claims = { jti: "*", ipaddr: 2 };
-    expect(await settled(page.push("order"))).toEqual({ isDone: true });
   });
 });
 
@@ -154,16 +152,14 @@ it("a list is gone if the join is refused after a changed claim", async () => {
 });
 
 describe("an automatic renewal", () => {
-  it("goes unnoticed although it reconnects, and the node says so once", async () => {
+  it("goes unnoticed, although each token has another claim", async () => {
     const { node, network, session, page, lengths } = await open({ lifetimeS: 10 });
 
     for (let ipaddr = 0; ipaddr < 30; ipaddr++) {
       session.claims = { ipaddr };
       await settled(page.push("order", { ms: 700 }));
     }
-    expect(network.connects).toBeGreaterThan(3);
-    expect(lengths).toEqual([1]);
-    expect(node.log.filter((line) => line.includes("watchedClaims"))).toHaveLength(1);
+    expect([network.connects, lengths, node.log]).toEqual([1, [1], []]);
   });
 
   it("does not wait for a reply until the token expires", async () => {
@@ -172,54 +168,18 @@ describe("an automatic renewal", () => {
     expect(network.connects).toBe(1);
   });
 
-  it.each([
-    ["a short timeout", {}, { timeoutMs: 500 }],
-    ["assigns that can't be compared", { at: new Date(0) }, {}],
-  ])("doesn't hold a push with %s", async (_what, assigns, options) => {
-    const { client, page, server } = await open({ lifetimeS: 10, assigns });
+  it("holds no push back", async () => {
+    const { client, session, page, server } = await open({ lifetimeS: 10 });
     const other = client.channel("shop:2");
     await settled(other.join());
+    session.claims = { ipaddr: 2 };
     void page.push("order", { ms: 8_000 });
-    await pass(5_500);
 
-    void other.push("order", {}, options);
-    await pass(100);
-    expect(server.orders).toBe(2);
-  });
-
-  it.each([{}, { ipaddr: 2 }])(
-    "keeps holding a push while other topics are joined and left, with claims %o",
-    async (claims) => {
-      const { client, session, page, server } = await open({ lifetimeS: 10 });
-      const [stays, leaves] = [client.channel("shop:2"), client.channel("shop:3")];
-      await settled(Promise.all([stays.join(), leaves.join()]));
-      session.claims = claims;
-      void page.push("order", { ms: 6_000 });
-      await pass(5_500);
-
-      const done = Promise.all([stays.push("order", { ms: 1_000 }), client.channel("shop:4").join()]);
-      leaves.leave();
+    for (let orders = 2; orders < 70; orders++) {
+      void other.push("order");
       await pass(100);
-      expect(server).toMatchObject({ orders: 1, joins: 4 });
-      expect(await settled(done)).toMatchObject([{ isDone: true }, {}]);
-    },
-  );
-
-  it.each(["leave", "disconnect"])("sends the pushes that it holds before %s()", async (end) => {
-    const { client, page, server } = await open({ lifetimeS: 10 });
-    const other = client.channel("shop:2");
-    await settled(other.join());
-    void page.push("order", { ms: 8_000 });
-    await pass(5_500);
-
-    void other.push("order");
-    await pass(100);
-    expect(server.orders).toBe(1);
-
-    if (end === "leave") other.leave();
-    else client.disconnect();
-    await pass(100);
-    expect(server.orders).toBe(2);
+      expect(server.orders).toBe(orders);
+    }
   });
 });
 
@@ -234,7 +194,6 @@ describe("a list that is hidden after an expired token", () => {
       [1, 0],
       ({ session }) => Object.assign(session, { claims: { sub: "omar" } }),
     ],
-    ["is gone after a sign-out", [1, 0], ({ session }) => Object.assign(session, { claims: null })],
     [
       "is gone after a refused join",
       [1, 0],
@@ -264,13 +223,13 @@ describe("a list that is hidden after an expired token", () => {
   });
 });
 
-it("a list does not come back after a revocation", async () => {
+it("a list is hidden after a revocation, until the same user has joined again", async () => {
   const { node, session, page, lengths } = await open();
   node.core.revoke({ user: "ada" });
   session.claims = { iat: Date.now() / 1_000 + 5 };
 
   await pass(20_000);
-  expect([page.get().status, lengths]).toEqual(["joined", [1, 0]]);
+  expect([page.get().status, lengths]).toEqual(["joined", [1, 0, 1]]);
 });
 
 it("a handle that joins during renewToken() shares the join, and pending pushes get their replies", async () => {

@@ -138,7 +138,7 @@ describe("a sign-out", () => {
   }
 
   it.each([
-    ["throws", noSession, "token function failed"],
+    ["throws", noSession, "connection lost"],
     ["returns null", () => null, "another user has signed in"],
     ["returns undefined", () => undefined, "another user has signed in"],
   ])("closes the user's connection if the function `token` %s", async (_how, signedOut, reason) => {

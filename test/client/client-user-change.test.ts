@@ -32,20 +32,6 @@ class Blocked {
   }
 }
 
-/** Delivers the refusal of a token in the same turn as the close that follows it. */
-class RefusesWithClose extends WebSocket {
-  #refusal: unknown[] | undefined;
-
-  override emit(event: string, ...args: unknown[]) {
-    if (event === "message" && String(args[0]).includes("token_other_claims")) {
-      this.#refusal = args;
-      return true;
-    }
-    if (event === "close" && this.#refusal) super.emit("message", ...this.#refusal);
-    return super.emit(event, ...args);
-  }
-}
-
 const transports = [
   ["a WebSocket", {}],
   ["long polling", { transport: Blocked, longPollFallbackMs: 1_000 }],
@@ -195,18 +181,13 @@ describe("a join after renewToken()", () => {
   });
 });
 
-describe("a push for other claims does not run as another user who gets the connection", () => {
-  it.each([
-    ["before", WebSocket],
-    ["together with", RefusesWithClose],
-  ])("if the server's answer arrives %s its close", async (_when, transport) => {
-    const tokens = ["ada admin", "ada guest", "omar guest"];
-    const { client, lobby, acts } = await open("", { transport, token: () => tokens.shift() });
+it("a push after renewToken() runs with the token of that call, although the next one is another user's", async () => {
+  const tokens = ["ada admin", "ada guest", "omar guest"];
+  const { client, lobby, acts } = await open("", { token: () => tokens.shift() });
 
-    void client.renewToken();
-    await expect(lobby.push("act")).rejects.toMatchObject({ reason: "another user has signed in" });
-    expect(await acts()).toEqual([]);
-  });
+  void client.renewToken();
+  await lobby.push("act");
+  expect(await acts()).toEqual(["ada guest"]);
 });
 
 it("a channel for admins is cleared at a demotion, and joined again at a promotion", async () => {

@@ -118,7 +118,7 @@ describe("the typed client", () => {
     const client = await open(async () => `t${++count}`);
     const lobby = client.channel("room:lobby");
     const statuses: string[] = [];
-    lobby.onStatus(() => statuses.push(lobby.status));
+    lobby.onStatus(() => statuses.at(-1) === lobby.status || statuses.push(lobby.status));
     await lobby.join();
     endpoints.at(-1)?.disconnect("user:t1");
     await until(() => statuses.length === 4, "the topic is joined again");

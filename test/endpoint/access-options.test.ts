@@ -329,15 +329,15 @@ describe("the start is refused", () => {
       () => start({ auth: () => {} }),
     ],
     [
-      "socket() takes an object of options, not a function: connect, id, user, auth",
+      "socket() takes an object of options, not a function: connect, id, user, identity, auth",
       () => startSocket(() => ({})),
     ],
     [
-      "socket() takes an object of options, not a promise: connect, id, user, auth",
+      "socket() takes an object of options, not a promise: connect, id, user, identity, auth",
       () => startSocket(Promise.resolve({ auth: { verifier } })),
     ],
     [
-      "socket() takes an object of options, not a string: connect, id, user, auth",
+      "socket() takes an object of options, not a string: connect, id, user, identity, auth",
       () => startSocket("/socket"),
     ],
     ["url takes an object of options, not a string: host", () => start({ url: "https://app.example" })],

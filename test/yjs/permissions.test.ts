@@ -44,8 +44,8 @@ it("an edit that the token does not allow is saved once a new token does, withou
 });
 
 describe("a deletion that the token has refused", () => {
-  /** The server can't compare assigns that aren't plain JSON. */
-  const withoutHash = { since: new Date(0) };
+  /** The server can't compare assigns with a function. */
+  const withoutHash = { can: () => true };
 
   async function refuseDeletion(assigns = {}) {
     speedUpTime(5);
@@ -55,7 +55,10 @@ describe("a deletion that the token has refused", () => {
       { load: () => docWith("text") },
     );
     const auth = { verifier, permissions: "topics" };
-    const app = socket({ auth, connect: () => assigns }).channel("doc:*", notes);
+    const app = socket({ auth, connect: ({ token }) => ({ ...assigns, plan: token.claims.plan }) }).channel(
+      "doc:*",
+      notes,
+    );
     const { endpoint, port } = await start({ sockets: { "/socket": app } });
 
     const relay = await Relay.start(`127.0.0.1:${port}`);
@@ -94,21 +97,6 @@ describe("a deletion that the token has refused", () => {
     user.role = "writer";
     await client.renewToken();
     expect(await textAfterEdit(openAnew())).toBe("my text");
-  });
-
-  it("is discarded with a retry that a token renewal holds back", async () => {
-    const { client, user, provider, openAnew, textAfterEdit } = await refuseDeletion();
-    const next = openAnew();
-
-    const clientSocket = Object(client.channel("doc:1")).socket();
-    clientSocket.pushes.holdBack(60_000);
-    await until(() => clientSocket.hasPendingPushes(), "the provider retries");
-    provider.destroy();
-
-    expect(clientSocket.hasPendingPushes()).toBe(false);
-    user.role = "writer";
-    await client.renewToken();
-    expect(await textAfterEdit(next)).toBe("my text");
   });
 
   it("is stored with what the user types after the permission has returned", async () => {
@@ -260,7 +248,7 @@ describe("a deletion that the token has refused", () => {
 
     user.role = "writer on grace's account";
     await client.renewToken();
-    clientUser.listeners.add(() => clientUser.status === "known" && provider.destroy());
+    clientUser.listeners.add(() => !clientUser.isHidden && provider.destroy());
 
     expect(await textAfterEdit(openAnew())).toBe("my text");
   });

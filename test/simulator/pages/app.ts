@@ -1,13 +1,5 @@
 import { z } from "zod";
-import {
-  channel,
-  type EndpointOptions,
-  error,
-  refuse,
-  type Socket,
-  socket,
-  type TokenVerifier,
-} from "../../../src/index.js";
+import { channel, type EndpointOptions, error, refuse, type Socket, socket } from "../../../src/index.js";
 import { withDocument } from "../../../src/yjs.js";
 import { jsonVerifier } from "../../support/auth/json-tokens.js";
 import { delay } from "../../support/rooms/room-cluster.js";
@@ -95,14 +87,8 @@ export function createApp() {
       .channel("staff", plain)
       .channel("doc", doc);
 
-  const verifier: TokenVerifier = {
-    verify: (text) =>
-      jsonVerifier.verify(
-        text.startsWith("{") ? text : Buffer.from(text.split(".")[1] ?? "", "base64url").toString(),
-      ),
-  };
   const ofTokens = socket({
-    auth: { verifier, permissions: "may" },
+    auth: { verifier: jsonVerifier, permissions: "may" },
     connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}` }),
   });
   const ofCookies = socket({

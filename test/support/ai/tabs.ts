@@ -26,7 +26,8 @@ export function openTab(
   init: Init = {},
   options?: ChatTransportOptions,
 ) {
-  const client = connect(url);
+  const params: Record<string, string> = {};
+  const client = connect(url, { params: () => params });
   const transport = chatTransport(client, topic, options);
   const chat = createChat(sdk, { ...init, transport });
   const stopEffect = watchPostEffect((onCleanup) => onCleanup(transport.follow(chat)));
@@ -41,5 +42,5 @@ export function openTab(
     client.disconnect();
   }
   onTestFinished(close);
-  return { chat, client, states, close };
+  return { chat, client, params, states, close };
 }

@@ -13,11 +13,15 @@ export interface Claims {
 /** Returns a token that is the JSON of its claims, without a signature. */
 export const jsonToken = (claims: Claims): string => JSON.stringify(claims);
 
+/** Gives such a token the shape of a JSON Web Token. */
+export const asJwt = (json: string): string => `header.${Buffer.from(json).toString("base64url")}.signature`;
+
 /** Accepts all tokens that are JSON, including expired ones. Checks no signatures. */
 export const jsonVerifier: TokenVerifier = {
   verify(text) {
     try {
-      const claims: Claims = JSON.parse(text);
+      const [, encoded] = /^header\.(.*)\.signature$/.exec(text) ?? [];
+      const claims: Claims = JSON.parse(encoded ? Buffer.from(encoded, "base64url").toString() : text);
       const { sub: subject, jti: tokenId, iat: issuedAtS, exp: expiresAtS } = claims;
       return { ok: true, token: { subject, tokenId, issuedAtS, expiresAtS, claims } };
     } catch {

@@ -161,7 +161,9 @@ export interface FakeNode<Adapter extends PubSubAdapter = FakeAdapter> {
 export async function startNode(
   socket: AnySocket,
   options: Omit<MountOptions, "socket"> &
-    Pick<Partial<EndpointCoreOptions>, "drain" | "host" | "auth"> & { readonly guards?: GuardOptions } = {},
+    Pick<Partial<EndpointCoreOptions>, "drain" | "host" | "auth" | "onError"> & {
+      readonly guards?: GuardOptions;
+    } = {},
 ): Promise<FakeNode> {
   return startNodeOn(new FakeAdapter(), socket, options);
 }
@@ -173,7 +175,7 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
   options: Omit<MountOptions, "socket"> &
     Pick<
       Partial<EndpointCoreOptions>,
-      "drain" | "host" | "auth" | "name" | "presence" | "fleet" | "store" | "random"
+      "drain" | "host" | "auth" | "name" | "presence" | "fleet" | "store" | "random" | "onError"
     > & {
       readonly guards?: GuardOptions;
       /** Milliseconds that the clock of this node is ahead of the others. */
@@ -189,6 +191,7 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
     presence,
     fleet,
     store,
+    onError,
     random: givenRandom,
     name = "n1@test",
     aheadMs = () => 0,
@@ -208,7 +211,7 @@ export async function startNodeOn<Adapter extends PubSubAdapter>(
   };
   const sockets = { "/socket": { ...mounted, socket } };
   const parts = { adapter, drain, auth, presence, fleet, store, clock: nodeClock, random, logger, signerFor };
-  const core = new EndpointCore({ name, host, sockets, ...parts, ...guards });
+  const core = new EndpointCore({ name, host, sockets, ...parts, ...guards, ...(onError && { onError }) });
   await core.start();
   const mount = core.mounts[0];
   if (mount === undefined) throw new Error("the node has no socket");
