@@ -18,6 +18,8 @@ function createSocket(
     connect: ({ params }) => identity.safeParse(params).data ?? refuse(),
     // Whoever connects as a user has that user's seat. So the user cannot be the name, which everyone sees.
     user: ({ assigns }) => assigns.secret,
+    // A move belongs to the seat, whatever its player is called.
+    identity: () => null,
   });
   const welcome = () => ({ node, turnMs, nowMs: Date.now() });
 
