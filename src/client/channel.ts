@@ -114,9 +114,8 @@ export function createChannel(socket: Socket, topic: string) {
     leasedBy(lease: Lease): void {
       handle.lease = lease;
     },
-    /** For components, before their `leave`. */
+    /** For event lists. */
     firstPosition: () => handle.firstPosition,
-    finishPushes: () => handle.finishPushes(),
     push: (event: string, payload?: unknown, options?: PushOptions) => handle.push(event, payload, options),
     on: (event: string, listener: (payload: unknown) => void) => handle.on(event, listener),
     onHistory: (listener: (event: HistoryEvent) => void) => handle.onHistory(listener),

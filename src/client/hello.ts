@@ -7,7 +7,8 @@ export interface Hello extends Partial<ServerLimits> {
   /** Empty for a guest. */
   readonly user_hash?: string;
   readonly identity?: readonly string[];
-  /** Differs if the identity or a claim does. */
+  /** These differ if the identity or a claim does. The hash is the first of them. */
+  readonly claims?: readonly string[];
   readonly claims_hash?: string;
   /** Differs if any assign or a permission does. */
   readonly assigns_hash?: string;
@@ -27,8 +28,7 @@ export function isSameUser(one: Hello, other: Hello): boolean {
   return one.user_hash ? one.user_hash === other.user_hash : isSameIdentity(one, other);
 }
 
-/** With another key, every hash differs, which says nothing. */
 export function haveOtherClaims(one: Hello, other: Hello): boolean {
-  const canCompare = one.claims_hash && other.claims_hash && one.identity?.[0] === other.identity?.[0];
-  return Boolean(canCompare) && one.claims_hash !== other.claims_hash;
+  const [first, second] = [one, other].map(({ claims = [], claims_hash }) => [...claims, claims_hash]);
+  return Boolean(one.claims_hash && other.claims_hash) && !first?.some((name) => second?.includes(name));
 }

@@ -58,21 +58,3 @@ export class TokenRequest {
     this.#listener.failed(error);
   }
 }
-
-/** The claims that differ between two JSON Web Tokens that say the same. */
-const routineClaims = { exp: 0, iat: 0, nbf: 0, jti: 0 };
-
-/** Whether two tokens have the same claims, or only the same user. Unless both are JSON Web Tokens, they must be equal. */
-export function saysSame(one: string, other: string, about: "claims" | "user"): boolean {
-  const [first, second] = [one, other].map((token) => {
-    try {
-      const claims = JSON.parse(atob(token.split(".")[1]?.replace(/-/g, "+").replace(/_/g, "/") ?? ""));
-      if (!claims.sub) return token;
-      return JSON.stringify(about === "user" ? [claims.iss, claims.sub] : { ...claims, ...routineClaims });
-    } catch {
-      // It's another kind of token.
-      return token;
-    }
-  });
-  return first === second;
-}

@@ -45,10 +45,6 @@ export class IdentityKeys implements IdentitySigner, Subscriber {
     this.#add(this.#secrets.shared.length > 0 ? [] : [this.#makeUp()]);
   }
 
-  get needsStore(): boolean {
-    return !this.#secrets.isLasting;
-  }
-
   sign(text: string): string[] {
     return this.#keys.map((key) => createHmac("sha256", key).update(text).digest("base64url"));
   }
@@ -57,17 +53,21 @@ export class IdentityKeys implements IdentitySigner, Subscriber {
     return Buffer.from(this.#context.random.bytes(24)).toString("base64url");
   }
 
-  /** The first node stores its key, and all later ones read it. Rejects if the store fails. */
+  /** The first node without a lasting secret stores its key. All later ones read it, also once they have one. Rejects if the store fails. */
   async load(store: RoomStore): Promise<void> {
-    const value = this.#madeUp[0] ?? this.#makeUp();
-    const stored =
-      (await readSystemRecord<string>(store, IDENTITY_KEY)) ??
-      (await writeSystemRecord(store, IDENTITY_KEY, undefined, { value }, new Ids(this.#context.random))) ??
-      (await readSystemRecord<string>(store, IDENTITY_KEY));
+    const read = () => readSystemRecord<string>(store, IDENTITY_KEY);
+    let stored = await read();
+
+    if (stored === undefined && !this.#secrets.isLasting) {
+      const value = this.#madeUp[0] ?? this.#makeUp();
+      const ids = new Ids(this.#context.random);
+      stored = (await writeSystemRecord(store, IDENTITY_KEY, undefined, { value }, ids)) ?? (await read());
+    }
+    if (stored === undefined) return;
 
     // No client has connected yet.
     this.#madeUp = [];
-    this.#add([stored?.value ?? value]);
+    this.#add([stored.value]);
   }
 
   async start(): Promise<void> {

@@ -14,58 +14,71 @@ export function comparableData(root: unknown, path: string, dates: "count" | "ig
   const ancestors: object[] = [];
   let count = 0;
 
-  function convert(value: unknown, at: string): unknown {
+  /** `isMachinery`: the value is in a field that a row's `toJSON` may leave out. What can't be compared there belongs to the ORM. */
+  function convert(value: unknown, at: string, isMachinery: boolean): unknown {
     if (++count > VALUES_MAX || ancestors.length > DEPTH_MAX)
       throw new IncomparableError(`${path} is too large, at ${at}`);
-    if (typeof value === "function") throw new IncomparableError(`${at} is a function`);
+    if (typeof value === "function" && !isMachinery) throw new IncomparableError(`${at} is a function`);
 
     if (typeof value !== "object" || value === null) return convertPrimitive(value);
     if (types.isDate(value)) return dates === "count" ? `date ${value.getTime()}` : "date";
+    if (types.isRegExp(value)) return String(value);
     if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
     if (ancestors.includes(value)) return `cycle ${ancestors.indexOf(value)}`;
 
     ancestors.push(value);
-    const isList = Array.isArray(value) || value instanceof Set || value instanceof Map;
-    const data = isList
-      ? Array.from<unknown, unknown>(value, (item, index) => convert(item, `${at}[${index}]`))
-      : Object.fromEntries(fieldsOf(value, at).map(([key, field]) => [key, convert(field, `${at}.${key}`)]));
+    const data = convertContainer(value, at, isMachinery);
     ancestors.pop();
     return data;
   }
 
-  return convert(root, path);
+  function convertContainer(value: object, at: string, isMachinery: boolean): unknown {
+    if (Array.isArray(value) || value instanceof Set || value instanceof Map)
+      return Array.from<unknown, unknown>(value, (item, index) =>
+        convert(item, `${at}[${index}]`, isMachinery),
+      );
+
+    const isInstance = ![Object.prototype, null].includes(Object.getPrototypeOf(value));
+    const { toJSON } = Object(value);
+    const isRow = isInstance && typeof toJSON === "function";
+    // An ORM's own instances lead to its connections.
+    const fields = fieldsOf(value, isInstance && isMachinery && !isRow);
+
+    if (isInstance && !isRow && !isMachinery && (fields.length === 0 || hasPrivateFields(value)))
+      throw new IncomparableError(`${at} is an instance that hides its data`);
+
+    const data = fields.map(([key, field]) => [key, convert(field, `${at}.${key}`, isMachinery || isRow)]);
+    if (isRow) data.push(["toJSON()", convert(toJSON.call(value), `${at}.toJSON()`, isMachinery)]);
+    return Object.fromEntries(data);
+  }
+
+  return convert(root, path, false);
 }
 
 /** JSON drops symbols, and writes `null` for `NaN` and `Infinity`. */
 function convertPrimitive(value: unknown): unknown {
+  if (typeof value === "function") return undefined;
+
   const isLost = typeof value === "symbol" || (typeof value === "number" && !Number.isFinite(value));
   return isLost ? String(value) : value;
 }
 
-/**
- * An ORM keeps its own machinery in a row: in fields that aren't enumerable, or that `toJSON` leaves out. Of those, only primitives count.
- */
-function fieldsOf(value: object, path: string): [key: string, field: unknown][] {
-  const isInstance = ![Object.prototype, null].includes(Object.getPrototypeOf(value));
-  const { toJSON } = Object(value);
-  const hasJson = isInstance && typeof toJSON === "function";
-
-  const fields = Reflect.ownKeys(value).flatMap((key): [string, unknown][] => {
+/** Of the fields that aren't enumerable, only primitives count, because ORMs keep their machinery there. */
+function fieldsOf(value: object, onlyPrimitives: boolean): [key: string, field: unknown][] {
+  return Reflect.ownKeys(value).flatMap((key): [string, unknown][] => {
     const { enumerable, value: field } = Object.getOwnPropertyDescriptor(value, key) ?? {};
-    if (enumerable && !hasJson) return [[String(key), Reflect.get(value, key)]];
+    if (enumerable && !onlyPrimitives) return [[String(key), Reflect.get(value, key)]];
     return Object(field) === field ? [] : [[String(key), field]];
   });
-  if (hasJson) return [...fields, ["toJSON()", toJSON.call(value)]];
-
-  if (isInstance && (fields.length === 0 || hasPrivateFields(value)))
-    throw new IncomparableError(`${path} is an instance that hides its data`);
-  return fields;
 }
+
+/** As written, as compilers replace them, or in a `WeakMap`. */
+const PRIVATE_FIELD = /this\.#|private_?(field|get|add)|\.[gs]et\(this[,)]/i;
 
 /** Only the source of a class tells. */
 function hasPrivateFields(instance: object): boolean {
   const prototype: object | null = Object.getPrototypeOf(instance);
   return (
-    prototype !== null && (String(prototype.constructor).includes("this.#") || hasPrivateFields(prototype))
+    prototype !== null && (PRIVATE_FIELD.test(String(prototype.constructor)) || hasPrivateFields(prototype))
   );
 }

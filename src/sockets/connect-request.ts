@@ -60,9 +60,8 @@ export interface ConnectInfo {
 export interface ReadInfo {
   peer?: ConnectInfo["peer"];
   uri?: string;
-  /** Null: the header wasn't sent. */
-  headers?: Record<string, string | null>;
-  hasAllHeaders?: true;
+  /** 0: the header was sent, but not read. */
+  headers?: Record<string, string | 0>;
   /** Whether the session has turned out to be `null` or `undefined`. */
   lacksSession?: true;
 }

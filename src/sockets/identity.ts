@@ -30,7 +30,9 @@ export interface Identity {
   readonly user_hash: string;
   /** Two connections have the same identity if they have one of these in common. */
   readonly identity: readonly string[];
-  /** Differs if the identity or a claim does. */
+  /** The same for the identity together with the claims. */
+  readonly claims: readonly string[];
+  /** The first of those. */
   readonly claims_hash: string | undefined;
   /** Differs if any assign or a permission does. Undefined in doubt. */
   readonly assigns_hash?: string | undefined;
@@ -44,10 +46,17 @@ interface IdentityContext {
   readonly reportError: ReportError;
 }
 
-const ANONYMOUS: Identity = { user_hash: "", identity: [""], claims_hash: "" };
+/** 132 bits. */
+const NAME_LENGTH = 22;
 
-/** Without assigns there is nothing to guess, and an identity outlasts every key. */
-export function needsKey({ connect, identity, auth }: AnySocket): boolean {
+const ANONYMOUS: Identity = { user_hash: "", identity: [""], claims: [""], claims_hash: "" };
+
+export function needsKey(socket: AnySocket): boolean {
+  return socket.auth !== undefined || hasAssigns(socket);
+}
+
+/** Without any, there is nothing to guess, and an identity outlasts every key. */
+function hasAssigns({ connect, identity, auth }: AnySocket): boolean {
   return (connect ?? identity ?? auth?.watchedClaims) !== undefined;
 }
 
@@ -62,11 +71,15 @@ export function identify(
   const { socket, identityKeys } = context;
   const { userId } = session;
   const description = describe(context, session, credential) ?? identityKeys.createName();
+  const sign = (text: string) => identityKeys.sign(text).map((signature) => signature.slice(0, NAME_LENGTH));
+  const identity = hasAssigns(socket) ? sign(description) : [description];
+  const claims = credential?.claimsHash ? sign(`${description} ${credential.claimsHash}`) : identity;
 
   return {
     user_hash: userId === undefined ? "" : hashOf(userId),
-    identity: needsKey(socket) ? identityKeys.sign(description) : [description],
-    claims_hash: identityKeys.sign(`${description} ${credential?.claimsHash}`)[0],
+    identity,
+    claims,
+    claims_hash: claims[0],
     assigns_hash: credential && assignsHash(context, session, credential),
   };
 }

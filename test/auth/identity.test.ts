@@ -55,6 +55,13 @@ describe("assigns", () => {
       return this.#org;
     }
   }
+  const orgs = new WeakMap<object, number>();
+  class Compiled {
+    readonly id = 1;
+    org() {
+      return orgs.get(this);
+    }
+  }
   function withCycle(org: number) {
     const row = Object.assign(new Row(org), { team: [] as object[] });
     row.team.push(row);
@@ -66,6 +73,8 @@ describe("assigns", () => {
     ["an instance with toJSON", (org) => new Model(org)],
     ["an instance with a cycle", withCycle],
     ["a field that toJSON leaves out", (org) => Object.assign(new Model(1), { org })],
+    ["a list that toJSON leaves out", (org) => Object.assign(new Model(1), { orgs: [new Row(org)] })],
+    ["a regular expression", (org) => new RegExp(`^${org}:`)],
     ["a field that isn't enumerable", (org) => Object.defineProperty({}, "org", { value: org })],
     ["a getter", (org) => Object.defineProperty({}, "org", { get: () => org, enumerable: true })],
     ["a symbol as a key", (org) => ({ [Symbol.for("org")]: org })],
@@ -86,6 +95,7 @@ describe("assigns", () => {
   it.each<[string, unknown]>([
     ["assigns.user.row.can is a function", { can: () => true }],
     ["assigns.user.row is an instance that hides its data", new Secretive()],
+    ["assigns.user.row.compiled is an instance that hides its data", { compiled: new Compiled() }],
     ["assigns.user.row[0] is an instance that hides its data", [Promise.resolve()]],
     ["assigns is too large, at assigns.user.row[9997]", Array.from({ length: 20_000 }, () => 0)],
   ])("give each connection its own identity if %s", async (reason, value) => {
@@ -203,7 +213,7 @@ describe("a rerun of connect", () => {
       "ok",
       ({ info }) => ({ tenant: info.headers["x-tenant"], missing: info.headers["x-missing"] }),
     ],
-    ["all headers", "ok", ({ info }) => ({ ...info.headers })],
+    ["all headers", "ok", ({ info }) => ({ ...structuredClone(info.headers) })],
     ["the address and the URI", "ok", ({ info }) => ({ peer: info.peer, uri: info.uri })],
     ["a shared object with functions", "ok", () => ({ db })],
     ["a new function", "token_other_claims", () => ({ can: () => true })],

@@ -44,6 +44,7 @@ describe("a client that sends its name with the first heartbeat", () => {
       user_hash: expect.any(String),
       claims_hash: expect.any(String),
       assigns_hash: expect.any(String),
+      claims: [expect.any(String)],
       identity: [expect.any(String)],
     };
     expect(await client.received()).toEqual([[null, "1", "phoenix", "phx_reply", ok(limits)]]);

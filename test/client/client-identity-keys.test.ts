@@ -68,9 +68,10 @@ describe("an identity lasts", () => {
     expect(await moveTo([])).toBe("claims changed");
   });
 
-  it("through a restart without a secret, if the node uses its store", async () => {
+  it("through a restart without a secret, and one with the first, if the node uses its store", async () => {
     const { moveTo } = await open({ keys: [] }, { hasRooms: true });
     expect(await moveTo([], "restart")).toBe("ok");
+    expect(await moveTo(["a"], "restart")).toBe("ok");
   });
 });
 
@@ -78,6 +79,15 @@ it("a restart without a secret or a store ends an identity, and the console name
   const { moveTo, warnings } = await open({ keys: [] });
   expect(await moveTo([], "restart")).toBe("claims changed");
   expect(warnings).toEqual([expect.stringContaining("secretKeyBase")]);
+});
+
+it("params that change with a claim end a waiting push, also between nodes with different first keys", async () => {
+  const { moveTo, session, params } = await open({ keys: ["a", "b"] });
+  params.desk = "a new ticket";
+  expect(await moveTo(["b", "a"])).toBe("ok");
+
+  [session.claims, params.desk] = [{ desk: "globex" }, "globex"];
+  expect(await moveTo(["a", "b"])).toBe("params changed");
 });
 
 describe("an open tab of the last release", async () => {

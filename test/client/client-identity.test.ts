@@ -312,6 +312,70 @@ describe("an automatic renewal during a payment of 4 seconds", () => {
   });
 });
 
+it.each(["renewToken()", "an automatic renewal"])(
+  "%s reconnects if a claim comes with other params for the socket",
+  async (how) => {
+    const { client, session, network } = await open({ lifetimeS: 10 });
+    [session.claims, session.params] = [{ org: "globex" }, { org: "globex" }];
+    if (how === "renewToken()") void client.renewToken();
+    await pass(6_000);
+    expect(network.connects).toBe(2);
+  },
+);
+
+it("an event that waits for a sign-in doesn't reach a later join of its topic", async () => {
+  const { client } = await open({ proof: "cookie" });
+  const [slow, earlier, later] = ["shop:3", "shop:2", "shop:2"].map((topic) => client.channel(topic));
+  await settled(Promise.all([slow?.join(), earlier?.join({ desk: "acme" })]));
+  void slow?.push("order", { ms: 2_000 });
+  earlier?.push("order", { ms: 100 }).catch(() => {});
+  void client.renewToken();
+  await pass(500);
+
+  const received: unknown[] = [];
+  earlier?.leave();
+  later?.on("note", (note) => received.push(note));
+  await settled(Promise.resolve(later?.join({ desk: "globex" })));
+  expect(received).toEqual([]);
+});
+
+it("a listener can call renewToken() whenever the client is open", async () => {
+  const { client, network, order } = await open();
+  client.onStatus(() => client.status === "open" && void client.renewToken());
+  network.drop(0);
+  await pass(5_000);
+  expect([network.connects, await settled(order())]).toEqual([2, "ok"]);
+});
+
+it.each(["token", "cookie"] as const)(
+  "renewToken() while the first greeting is on its way keeps the same user's push, with a %s",
+  async (proof) => {
+    const cached = JSON.stringify({ sub: "ada", iat: Date.now() / 1_000 });
+    const { client, network, order } = await open({
+      proof,
+      isOffline: true,
+      options: proof === "token" ? { token: () => cached } : {},
+    });
+    const ordered = order();
+    for (let ms = 0; ms < 10_000 && !Object(client.channel("doc")).socket().connection.isOpen; ms++)
+      await pass(1);
+
+    expect([network.connects, client.status]).toEqual([1, "connecting"]);
+    void client.renewToken();
+    expect(await settled(ordered)).toBe("ok");
+  },
+);
+
+it("the caret of a provider that has never synced doesn't pass to the next user", async () => {
+  const opened = await open();
+  opened.network.drop(1_000);
+  openEditor(opened).provider.awareness.setLocalState({ name: "Ada" });
+  opened.session.claims = { sub: "bob" };
+  void opened.client.renewToken();
+  await pass(5_000);
+  expect(opened.server.editors.size).toBe(0);
+});
+
 it("params that change alone, such as a ticket, end nothing", async () => {
   const { network, params, order, list } = await open();
   network.drop(500);
@@ -345,19 +409,22 @@ it("a Vue component that changes its topic just before renewToken() keeps its wa
   expect(server.runs.sort()).toEqual(["ada acme a", "ada acme b"]);
 });
 
-it("pushes between two unanswered calls of renewToken() don't run with a token that arrives late", async () => {
+it("pushes and edits between two unanswered calls of renewToken() don't run with a token that arrives late", async () => {
   let sub = "ada";
   const token = () => delay(100).then(() => JSON.stringify({ sub, iat: Date.now() / 1_000 }));
-  const { client, server, order } = await open({ options: { token } });
+  const opened = await open({ options: { token } });
+  const { client, server, order } = opened;
 
   sub = "bob";
   void client.renewToken();
   const ofBob = order();
+  openEditor(opened).type();
   sub = "carol";
   void client.renewToken();
 
   expect(await settled(Promise.all([ofBob, order()]))).toEqual(["another user has signed in", "ok"]);
-  expect(server.runs).toEqual(["carol acme"]);
+  await pass(1_000);
+  expect([server.runs, server.editors.size]).toEqual([["carol acme"], 0]);
 });
 
 it("a push after renewToken() continues if its first token is the expired one of the previous connection", async () => {

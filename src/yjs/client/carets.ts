@@ -27,8 +27,6 @@ export class OwnCaret {
       event: events.awareness,
       slot: this.#secret,
       removal: () => this.#payloadOf(null),
-      // The provider stops it while another user is connected, and the editor keeps its `Awareness`.
-      isOfUser: false,
     });
   }
 

@@ -27,13 +27,20 @@ interface Waiter {
 
 /** Sends the last edits, tells the program whether they were stored, and warns about those that were not. */
 export class Closing {
+  readonly #provider: { readonly error: Error | undefined };
   readonly #channel: DocumentChannel;
   readonly #edits: UnsavedEdits;
   readonly #changed: () => void;
   readonly #waiters: Waiter[] = [];
   #hasWarned = false;
 
-  constructor(channel: DocumentChannel, edits: UnsavedEdits, changed: () => void) {
+  constructor(
+    provider: { readonly error: Error | undefined },
+    channel: DocumentChannel,
+    edits: UnsavedEdits,
+    changed: () => void,
+  ) {
+    this.#provider = provider;
     this.#channel = channel;
     this.#edits = edits;
     this.#changed = changed;
@@ -92,7 +99,7 @@ export class Closing {
   }
 
   #failure(): Error | undefined {
-    return this.#channel.error ?? this.#edits.error;
+    return this.#channel.error ?? this.#provider.error;
   }
 
   readonly #flush = (): void => this.#edits.flush();

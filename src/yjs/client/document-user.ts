@@ -1,8 +1,10 @@
+import type { Socket } from "../../client/socket.js";
 import type { Owner, User } from "../../client/user.js";
 
 /** Whose document it is: the first user who has edited or synced it. Other parts of the identity don't count, because the topic names it. */
 export class DocumentUser {
   readonly #user: User;
+  readonly #renewal: Socket["renewal"];
   readonly #confirmed: (wasAway: boolean) => void;
   #owner: Owner | undefined = undefined;
   /** As the server has last said. */
@@ -10,9 +12,14 @@ export class DocumentUser {
   #stopWatching: (() => void) | undefined = undefined;
 
   /** `confirmed` is called for each connection and token that the server accepts, between `watch` and `unwatch`. */
-  constructor(user: User, confirmed: (wasAway: boolean) => void) {
+  constructor({ user, renewal }: Socket, confirmed: (wasAway: boolean) => void) {
     this.#user = user;
+    this.#renewal = renewal;
     this.#confirmed = confirmed;
+  }
+
+  get isClaimed(): boolean {
+    return this.#owner !== undefined;
   }
 
   /** False while the page may be somebody else's. */
@@ -28,7 +35,7 @@ export class DocumentUser {
   /** Without a hash, each token and connection may have others. */
   get permissions(): unknown {
     const { hello } = this.#user;
-    return hello?.assigns_hash ?? hello;
+    return hello?.assigns_hash ? `${hello.assigns_hash} ${this.#renewal.claimChanges}` : hello;
   }
 
   claim(): void {
@@ -60,7 +67,21 @@ export class DocumentUser {
 
   /** A guest's document passes to the user who signs in. If nothing tells who has edited it, the first greeting decides. */
   #passesOn({ hello, token, expected }: Owner): boolean {
-    if (hello === undefined) return token === "" && !expected;
-    return !hello.user_hash && (hello.claims_hash === "" || Boolean(this.#user.owner.hello?.user_hash));
+    if (hello === undefined) {
+      // The server doesn't say whose an expired token is.
+      const subject = subjectOf(token);
+      return subject ? subject === subjectOf(this.#user.owner.token) : token === "" && !expected;
+    }
+    return !hello.user_hash && (!hello.claims_hash || Boolean(this.#user.owner.hello?.user_hash));
+  }
+}
+
+/** The issuer and the subject of a JSON Web Token. Undefined for other tokens. */
+function subjectOf(token = ""): string | undefined {
+  try {
+    const { iss, sub } = JSON.parse(atob(token.split(".")[1]?.replace(/-/g, "+").replace(/_/g, "/") ?? ""));
+    return sub ? JSON.stringify([iss, sub]) : undefined;
+  } catch {
+    return undefined;
   }
 }

@@ -91,9 +91,10 @@ export function createApp() {
     auth: { verifier: jsonVerifier, permissions: "may" },
     connect: ({ token }) => ({ who: `${token.subject} ${token.claims.role}` }),
   });
+  let connections = 0;
   const ofCookies = socket({
     connect: ({ info }) =>
-      typeof info.session === "string" ? { who: info.session, random: Math.random() } : refuse(),
+      typeof info.session === "string" ? { who: info.session, number: ++connections } : refuse(),
     user: ({ assigns }) => userOf(assigns.who),
     identity: ({ assigns }) => assigns.who,
   });

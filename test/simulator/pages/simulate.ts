@@ -186,6 +186,8 @@ export async function simulatePages(cluster: RoomCluster, seed: number) {
   }
 
   for (const one of pages) if (needsSignIn(one)) one.signIn({ isSignedIn: true });
+  // Only a new connection has the current cookie.
+  for (const one of pages) if (one.proof === "a cookie") drop(one, prng);
   await watch(35_000);
   const server = { runs, ...(await readServer(cluster, noise)) };
 
