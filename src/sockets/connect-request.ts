@@ -1,4 +1,5 @@
 import type { VerifiedToken } from "../auth/token.js";
+import { hash } from "../shared/hash.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import type { MaybePromise } from "../shared/result.js";
 
@@ -60,10 +61,16 @@ export interface ConnectInfo {
 export interface ReadInfo {
   peer?: ConnectInfo["peer"];
   uri?: string;
-  /** 0: the header was sent, but not read. */
-  headers?: Record<string, string | 0>;
+  headers?: Record<string, string>;
+  /** The marks of all headers that were sent. */
+  sent?: string;
   /** Whether the session has turned out to be `null` or `undefined`. */
   lacksSession?: true;
+}
+
+/** Stands for a header's name in less memory. */
+export function markOf(name: string): string {
+  return hash("sha256", name, "base64url").slice(0, 2);
 }
 
 /** One header as text: the first when it was sent several times. */

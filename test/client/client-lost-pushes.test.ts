@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { effectScope, ref, watchEffect } from "vue";
 import { z } from "zod";
 import { bindChannel } from "../../src/bindings.js";
+import { pause } from "../../src/client/react/pauses.js";
 import { channel, error, socket } from "../../src/index.js";
 import { useChannel } from "../../src/vue.js";
 import { pass, settled } from "../simulator/pages/time.js";
@@ -82,7 +83,7 @@ describe("a push of a component that unmounts during a reconnect", () => {
     ["other params", ({ client }) => bindChannel(client, "chat:1", { key: "b" }).subscribe(() => {})],
     ["a change of its own params", ({ params }) => Object.assign(params, { key: "b" })],
     ["a refused join", ({ server }) => Object.assign(server, { isLocked: true })],
-    ["the pause of useClient", ({ client }) => Object(client.channel("inbox")).socket().pause()],
+    ["the pause of useClient", ({ client }) => pause(Object(client.channel("inbox")).socket())],
     ["disconnect()", ({ client }) => client.disconnect()],
     [
       "a sign-out",
