@@ -12,9 +12,11 @@ export class IncomparableError extends Error {}
 /** `path` names `root` in errors. Throws `IncomparableError`, or what a getter or `toJSON` throws. */
 export function comparableData(root: unknown, path: string, dates: "count" | "ignore"): unknown {
   const ancestors: object[] = [];
+  /** An ORM reaches each row in several ways. */
+  const converted = new Map<object, unknown>();
   let count = 0;
 
-  /** `isMachinery`: the value is in a field that a row's `toJSON` may leave out. What can't be compared there belongs to the ORM. */
+  /** `isMachinery`: the value is in a row's field such as `_options` or `$__`. What can't be compared there belongs to the ORM. */
   function convert(value: unknown, at: string, isMachinery: boolean): unknown {
     if (++count > VALUES_MAX || ancestors.length > DEPTH_MAX)
       throw new IncomparableError(`${path} is too large, at ${at}`);
@@ -26,9 +28,12 @@ export function comparableData(root: unknown, path: string, dates: "count" | "ig
     if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
     if (ancestors.includes(value)) return `cycle ${ancestors.indexOf(value)}`;
 
+    if (converted.has(value)) return converted.get(value);
+
     ancestors.push(value);
     const data = convertContainer(value, at, isMachinery);
     ancestors.pop();
+    if (!isMachinery) converted.set(value, data);
     return data;
   }
 
@@ -47,7 +52,11 @@ export function comparableData(root: unknown, path: string, dates: "count" | "ig
     if (isInstance && !isRow && !isMachinery && (fields.length === 0 || hasPrivateFields(value)))
       throw new IncomparableError(`${at} is an instance that hides its data`);
 
-    const data = fields.map(([key, field]) => [key, convert(field, `${at}.${key}`, isMachinery || isRow)]);
+    const isOfOrm = (key: string) => isMachinery || (isRow && /^[_$]/.test(key));
+    // The row's own data comes first, so that the machinery finds it converted.
+    fields.sort(([one], [other]) => Number(isOfOrm(one)) - Number(isOfOrm(other)));
+
+    const data = fields.map(([key, field]) => [key, convert(field, `${at}.${key}`, isOfOrm(key))]);
     if (isRow) data.push(["toJSON()", convert(toJSON.call(value), `${at}.toJSON()`, isMachinery)]);
     return Object.fromEntries(data);
   }

@@ -39,7 +39,7 @@ describe("assigns", () => {
     }
   }
   class Model {
-    readonly options = { query: () => {} };
+    readonly _options = { query: () => {} };
     readonly #data: object;
     constructor(org: number) {
       this.#data = { org };
@@ -74,6 +74,10 @@ describe("assigns", () => {
     ["an instance with a cycle", withCycle],
     ["a field that toJSON leaves out", (org) => Object.assign(new Model(1), { org })],
     ["a list that toJSON leaves out", (org) => Object.assign(new Model(1), { orgs: [new Row(org)] })],
+    [
+      "an instance that toJSON leaves out",
+      (org) => Object.assign(new Model(1), { org: Object.assign(new Row(1), { props: { org } }) }),
+    ],
     ["a regular expression", (org) => new RegExp(`^${org}:`)],
     ["a field that isn't enumerable", (org) => Object.defineProperty({}, "org", { value: org })],
     ["a getter", (org) => Object.defineProperty({}, "org", { get: () => org, enumerable: true })],
@@ -96,6 +100,10 @@ describe("assigns", () => {
     ["assigns.user.row.can is a function", { can: () => true }],
     ["assigns.user.row is an instance that hides its data", new Secretive()],
     ["assigns.user.row.compiled is an instance that hides its data", { compiled: new Compiled() }],
+    [
+      "assigns.user.row.org is an instance that hides its data",
+      Object.assign(new Model(1), { org: new Secretive() }),
+    ],
     ["assigns.user.row[0] is an instance that hides its data", [Promise.resolve()]],
     ["assigns is too large, at assigns.user.row[9997]", Array.from({ length: 20_000 }, () => 0)],
   ])("give each connection its own identity if %s", async (reason, value) => {
@@ -216,6 +224,14 @@ describe("a rerun of connect", () => {
     ["all headers", "ok", ({ info }) => ({ ...structuredClone(info.headers) })],
     ["the address and the URI", "ok", ({ info }) => ({ peer: info.peer, uri: info.uri })],
     ["a shared object with functions", "ok", () => ({ db })],
+    [
+      "whether it has an unread header",
+      "token_other_claims",
+      ({ token, info }) => ({
+        tenant: info.headers["x-tenant"],
+        hasPlan: Boolean(token.claims.n) && Object.hasOwn(info.headers, "x-plan"),
+      }),
+    ],
     ["a new function", "token_other_claims", () => ({ can: () => true })],
     [
       "a date from a claim",

@@ -373,7 +373,34 @@ it("the caret of a provider that has never synced doesn't pass to the next user"
   opened.session.claims = { sub: "bob" };
   void opened.client.renewToken();
   await pass(5_000);
+  await settled(opened.client.renewToken());
+  await pass(500);
   expect(opened.server.editors.size).toBe(0);
+});
+
+it.each(["token", "jwt"] as const)(
+  "edits belong to the user that the page expects, whoever's %s it gets",
+  async (proof) => {
+    let expected = "carol";
+    const opened = await open({ proof, isOffline: true, options: { user: () => expected } });
+    openEditor(opened).type();
+    await pass(5_000);
+
+    expected = "ada";
+    void opened.client.renewToken();
+    await pass(5_000);
+    expect([opened.client.status, opened.server.editors.size]).toEqual(["open", 0]);
+  },
+);
+
+it("the console says why a presence from under an expired first token is dropped", async () => {
+  const { client, network, session, warnings } = await open({ isOffline: true, lifetimeS: 1 });
+  const counter = client.channel("counter");
+  setPresence(counter, Object({ x: 1 }));
+  network.drop(5_000);
+  session.claims = { exp: 9e9 };
+  await settled(counter.join());
+  expect(warnings).toContainEqual(expect.stringMatching(/presence was dropped.*`user`/));
 });
 
 it("params that change alone, such as a ticket, end nothing", async () => {

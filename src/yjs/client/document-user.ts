@@ -5,21 +5,20 @@ import type { Owner, User } from "../../client/user.js";
 export class DocumentUser {
   readonly #user: User;
   readonly #renewal: Socket["renewal"];
-  readonly #confirmed: (wasAway: boolean) => void;
+  readonly #confirmed: (isNew: boolean) => void;
   #owner: Owner | undefined = undefined;
   /** As the server has last said. */
   #wasAway = false;
   #stopWatching: (() => void) | undefined = undefined;
 
-  /** `confirmed` is called for each connection and token that the server accepts, between `watch` and `unwatch`. */
-  constructor({ user, renewal }: Socket, confirmed: (wasAway: boolean) => void) {
+  /**
+   * `confirmed` is called for each connection and token that the server accepts, between `watch` and `unwatch`. `isNew`: the user has
+   * returned, or has got a guest's document.
+   */
+  constructor({ user, renewal }: Socket, confirmed: (isNew: boolean) => void) {
     this.#user = user;
     this.#renewal = renewal;
     this.#confirmed = confirmed;
-  }
-
-  get isClaimed(): boolean {
-    return this.#owner !== undefined;
   }
 
   /** False while the page may be somebody else's. */
@@ -49,8 +48,9 @@ export class DocumentUser {
 
       const wasAway = this.#wasAway;
       this.#wasAway = this.isAway;
+      const passesOn = this.#owner !== undefined && !this.#user.has(this.#owner, "user");
       if (this.#owner) this.claim();
-      this.#confirmed(wasAway);
+      this.#confirmed(wasAway || passesOn);
     });
   }
 
@@ -68,9 +68,11 @@ export class DocumentUser {
   /** A guest's document passes to the user who signs in. If nothing tells who has edited it, the first greeting decides. */
   #passesOn({ hello, token, expected }: Owner): boolean {
     if (hello === undefined) {
+      if (expected) return false;
+
       // The server doesn't say whose an expired token is.
       const subject = subjectOf(token);
-      return subject ? subject === subjectOf(this.#user.owner.token) : token === "" && !expected;
+      return subject ? subject === subjectOf(this.#user.owner.token) : token === "";
     }
     return !hello.user_hash && (!hello.claims_hash || Boolean(this.#user.owner.hello?.user_hash));
   }
