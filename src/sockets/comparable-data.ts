@@ -49,7 +49,7 @@ export function comparableData(root: unknown, path: string, dates: "count" | "ig
     // An ORM's own instances lead to its connections.
     const fields = fieldsOf(value, isInstance && isMachinery && !isRow);
 
-    if (isInstance && !isRow && !isMachinery && (fields.length === 0 || hasPrivateFields(value)))
+    if (isInstance && !isRow && !isMachinery && hidesData(value))
       throw new IncomparableError(`${at} is an instance that hides its data`);
 
     const isOfOrm = (key: string) => isMachinery || (isRow && /^[_$]/.test(key));
@@ -83,6 +83,11 @@ function fieldsOf(value: object, onlyPrimitives: boolean): [key: string, field: 
 
 /** As written, as compilers replace them, or in a `WeakMap`. */
 const PRIVATE_FIELD = /this\.#|private_?(field|get|add)|\.[gs]et\(this[,)]/i;
+
+/** A promise has no named field, but async hooks give it some with symbols. */
+function hidesData(instance: object): boolean {
+  return Object.getOwnPropertyNames(instance).length === 0 || hasPrivateFields(instance);
+}
 
 /** Only the source of a class tells. */
 function hasPrivateFields(instance: object): boolean {

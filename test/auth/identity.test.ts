@@ -104,7 +104,10 @@ describe("assigns", () => {
       "assigns.user.row.org is an instance that hides its data",
       Object.assign(new Model(1), { org: new Secretive() }),
     ],
-    ["assigns.user.row[0] is an instance that hides its data", [Promise.resolve()]],
+    [
+      "assigns.user.row[0] is an instance that hides its data",
+      [Object.assign(Promise.resolve(), { [Symbol("id")]: 1 })],
+    ],
     ["assigns is too large, at assigns.user.row[9997]", Array.from({ length: 20_000 }, () => 0)],
   ])("give each connection its own identity if %s", async (reason, value) => {
     const { node, identities } = await identitiesOf([value, value]);
