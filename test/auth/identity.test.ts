@@ -13,7 +13,7 @@ async function greet(node: Node, handshake: Partial<Handshake> = {}) {
   const client = await node.connect(handshake);
   client.send([null, "1", "phoenix", "heartbeat", { client: "tab" }]);
   const [reply] = await client.received();
-  return { client, hello: Object(reply?.[4]).response };
+  return { client, hello: Object(reply)[4].response };
 }
 
 const tokenOf = (node: Node, claims: Claims = {}) =>
@@ -210,7 +210,7 @@ describe("a rerun of connect", () => {
     }
     async function outcome() {
       const [reply] = await client.received();
-      return reply && (Object(reply[4]).code ?? "ok");
+      return reply && (Object(reply)[4].code ?? "ok");
     }
     return { node, client, errors, renew, outcome };
   }
@@ -265,7 +265,7 @@ describe("a rerun of connect", () => {
 
   it("takes a handshake's permit, and returns it after connectTimeoutMs", async () => {
     const { node, renew, outcome } = await open(
-      ({ token }) => (token.claims.n ? deferred<object>().promise : {}),
+      ({ token }) => (token.claims.n ? new Promise<object>(() => {}) : {}),
       { handshakesMax: 1 },
     );
     expect(await renew({ n: 1 })).toBeUndefined();
@@ -283,11 +283,13 @@ describe("a rerun of connect", () => {
   });
 
   it("doesn't accept a token that is revoked meanwhile", async () => {
-    const slow = deferred<object>();
-    const { node, renew, outcome } = await open(({ token }) => (token.claims.n ? slow.promise : {}));
+    const slow = deferred();
+    const { node, renew, outcome } = await open(({ token }) =>
+      token.claims.n ? slow.promise.then(() => ({})) : {},
+    );
     await renew({ n: 1, jti: "new" });
     node.core.revoke({ tokenId: "new" });
-    slow.resolve({});
+    slow.resolve();
     expect(await outcome()).toBe("token_revoked");
   });
 

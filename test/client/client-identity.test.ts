@@ -20,7 +20,7 @@ const proofs = ["token", "jwt", "cookie"] as const;
 
 interface Shop extends Setup {
   extra?: () => object;
-  identity?: (socket: { assigns: { org: string } }) => unknown;
+  identity?: (socket: { assigns: { user: string; org: string; role: unknown } }) => unknown;
   auth?: Pick<SocketAuth, "permissions">;
 }
 

@@ -152,6 +152,7 @@ describe("a push", () => {
     const pushes = new Pushes({
       connection: { isOpen: true, send: () => {}, check: () => {} },
       createPushId: () => String(++refs),
+      user: { claim: () => ({ questions: 0 }) },
     });
     const topic = { name: "room:1", joinRef: "1", canPush: true, canRetry: false };
     const before = process.cpuUsage();

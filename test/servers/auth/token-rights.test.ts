@@ -67,7 +67,8 @@ describe("a demoted admin", () => {
 
     token.mockImplementation(() => tokenOf("ada", { role: "guest" }));
     await until(async () => Object(await chat.push("who")).role === "guest", "the role of the new token");
-    expect(await chat.push("who")).toEqual({ role: "guest", connect: 2 });
+    // The second run has only found that the assigns differ.
+    expect(await chat.push("who")).toEqual({ role: "guest", connect: 3 });
   });
 
   it("loses the role at renewToken(), and the view at the sign-out", async () => {
@@ -113,37 +114,53 @@ describe("a demoted admin", () => {
 
     role = "guest";
     await page.renew();
-    await expect.poll(who, { timeout: 10_000 }).toEqual({ role: "guest", connect: 2 });
+    await expect.poll(who, { timeout: 10_000 }).toEqual({ role: "guest", connect: 3 });
   });
 });
 
 it.each([
-  ["this one", "this one"],
-  ["this one", lastRelease],
-  [lastRelease, "this one"],
+  ["this one", "this one", "this one"],
+  ["this one", lastRelease, lastRelease],
+  ["this one", lastRelease, "this one"],
+  ["this one", "this one", lastRelease],
+  [lastRelease, "this one", "this one"],
+  [lastRelease, lastRelease, "this one"],
+  [lastRelease, "this one", lastRelease],
 ])(
-  "client %s, node %s: a push that waits while an unused claim changes gets ok",
-  async (ofClient, ofNode) => {
-    const { port } = await startNode({ RELEASE: moduleOf(ofNode), TEST_SAME_ASSIGNS: "1" });
+  "client %s, from node %s to %s: a waiting push survives an unused claim, but not another role",
+  async (ofClient, ...ofNodes) => {
+    const ports: number[] = [];
+    for (const ofNode of ofNodes)
+      ports.push((await startNode({ RELEASE: moduleOf(ofNode), TEST_SAME_ASSIGNS: "1" })).port);
+    const relay = await Relay.start(`127.0.0.1:${ports[0]}`);
+
     const release = ofClient === "this one" ? { connect } : await loadReleasedProvider(ofClient);
     let [ipaddr, role] = [0, "admin"];
-    const token = () => tokenOf("ada", { role, ipaddr: ++ipaddr }, ipaddr === 1 ? 4 : 600);
-    const client = release.connect(`ws://127.0.0.1:${port}/socket`, { token });
+    const token = () => tokenOf("ada", { role, ipaddr: ++ipaddr });
+    const client = release.connect(`ws://${relay.address}/socket`, { token });
     onTestFinished(() => client.disconnect());
     const chat = client.channel("chat:lobby");
     await chat.join();
 
-    await new Promise<void>((resolve) => client.onStatus(resolve));
-    expect(
-      await chat.push("who").then(
+    async function pushOnTheWayTo(port: number | undefined): Promise<unknown> {
+      const isLost = new Promise<void>((resolve) => client.onStatus(resolve));
+      relay.target = `127.0.0.1:${port}`;
+      relay.cut();
+      await isLost;
+      return chat.push("who").then(
         () => "ok",
         ({ reason }) => reason,
-      ),
-    ).toBe("ok");
+      );
+    }
 
+    expect(await pushOnTheWayTo(ports[1])).toBe("ok");
     role = "guest";
-    await client.renewToken();
+    expect(await pushOnTheWayTo(ports[0])).toBe("claims changed");
     expect(await chat.push("who")).toMatchObject({ role: "guest" });
+
+    role = "owner";
+    await client.renewToken();
+    expect(await chat.push("who")).toMatchObject({ role: "owner" });
   },
 );
 

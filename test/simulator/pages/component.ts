@@ -23,6 +23,8 @@ export function mountBinding(client: Client<AnyChannels>, topic: string, model: 
   return show(bindingOf(topic), topic, model);
 }
 
+const asChat = (topic: string) => `chat:${topic.slice("chat:".length)}` as const;
+
 /** Each chat needs its own params. */
 export function mountChatWindow(
   client: Client<AnyChannels>,
@@ -33,7 +35,7 @@ export function mountChatWindow(
   let shown: Shown = { topic: firstTopic, status: "joining", reply: undefined, notes: [] };
   let judge = model.listJudge(firstTopic);
 
-  const window = framework(client, firstTopic, (next) => {
+  const window = framework(Object(client), asChat(firstTopic), (next) => {
     if (next.topic !== shown.topic) judge = model.listJudge(next.topic);
     shown = next;
     model.see(next.topic, next.reply);
@@ -48,7 +50,7 @@ export function mountChatWindow(
       get: () => ({ ...shown, state: undefined }),
       notes: () => shown.notes,
       moveTo(next) {
-        window.open(next);
+        window.open(asChat(next));
         return at(next);
       },
     };

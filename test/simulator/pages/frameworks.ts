@@ -21,11 +21,15 @@ export interface Shown {
 }
 
 interface Window extends Pick<Component, "push" | "unmount"> {
-  open(topic: string): void;
+  open(topic: Topic): void;
 }
 
-// biome-ignore lint/suspicious/noExplicitAny: the client has no types here
-type Framework = (client: Client<any>, topic: string, render: (shown: Shown) => void) => Window;
+export interface Chats {
+  "chat:*": { join(params: { key: string; since: string }): object; on: { note: Note } };
+}
+
+export type Framework = (client: Client<Chats>, topic: Topic, render: (shown: Shown) => void) => Window;
+type Topic = `chat:${string}`;
 
 const paramsOf = (topic: string) => ({ key: topic, since: "-500" });
 
@@ -90,18 +94,17 @@ const inReact: Framework = (client, first, render) => {
   const root = createRoot(Object(globalThis).document.createElement("div"));
   let push: Window["push"];
 
-  function Chat({ topic }: { topic: string }) {
+  function Chat({ topic }: { topic: Topic }) {
     const chat = react.useChannel(client, topic, paramsOf(topic));
     const notes = react.useEventList(chat, "note");
     push = Object(chat.push);
     render(Object({ ...chat, notes }));
     return null;
   }
-  const open = (topic: string) => flushSync(() => root.render(createElement(Chat, { topic })));
+  const open = (topic: Topic) => flushSync(() => root.render(createElement(Chat, { topic })));
 
   open(first);
   return { push: (...given) => push(...given), open, unmount: () => root.unmount() };
 };
 
 export const frameworks = [inVue, inSvelte, inReact];
-export type { Framework };
