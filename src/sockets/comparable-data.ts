@@ -6,6 +6,9 @@ import { types } from "node:util";
 const VALUES_MAX = 10_000;
 const DEPTH_MAX = 100;
 
+/** Those of Mongoose and Sequelize. */
+const ORM_FIELDS = /^(\$|_options$|_previousDataValues$)/;
+
 /** A value may hide a difference. The message has its path, and never its content. */
 export class IncomparableError extends Error {}
 
@@ -16,7 +19,7 @@ export function comparableData(root: unknown, path: string, dates: "count" | "ig
   const converted = new Map<object, unknown>();
   let count = 0;
 
-  /** `isMachinery`: the value is in a row's field such as `_options` or `$__`. What can't be compared there belongs to the ORM. */
+  /** `isMachinery`: the value is in one of a row's `ORM_FIELDS`. What can't be compared there belongs to the ORM. */
   function convert(value: unknown, at: string, isMachinery: boolean): unknown {
     if (++count > VALUES_MAX || ancestors.length > DEPTH_MAX)
       throw new IncomparableError(`${path} is too large, at ${at}`);
@@ -28,7 +31,8 @@ export function comparableData(root: unknown, path: string, dates: "count" | "ig
     if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
     if (ancestors.includes(value)) return `cycle ${ancestors.indexOf(value)}`;
 
-    if (converted.has(value)) return converted.get(value);
+    // Other data must compare as equal whether it's shared or copied.
+    if (converted.has(value) && (isMachinery || isRow(value))) return converted.get(value);
 
     ancestors.push(value);
     const data = convertContainer(value, at, isMachinery);
@@ -43,25 +47,31 @@ export function comparableData(root: unknown, path: string, dates: "count" | "ig
         convert(item, `${at}[${index}]`, isMachinery),
       );
 
-    const isInstance = ![Object.prototype, null].includes(Object.getPrototypeOf(value));
-    const { toJSON } = Object(value);
-    const isRow = isInstance && typeof toJSON === "function";
+    const isOtherInstance = isInstance(value) && !isRow(value);
     // An ORM's own instances lead to its connections.
-    const fields = fieldsOf(value, isInstance && isMachinery && !isRow);
+    const fields = fieldsOf(value, isOtherInstance && isMachinery);
 
-    if (isInstance && !isRow && !isMachinery && hidesData(value))
+    if (isOtherInstance && !isMachinery && hidesData(value))
       throw new IncomparableError(`${at} is an instance that hides its data`);
 
-    const isOfOrm = (key: string) => isMachinery || (isRow && /^[_$]/.test(key));
+    const isOfOrm = (key: string) => isMachinery || (isRow(value) && ORM_FIELDS.test(key));
     // The row's own data comes first, so that the machinery finds it converted.
     fields.sort(([one], [other]) => Number(isOfOrm(one)) - Number(isOfOrm(other)));
 
     const data = fields.map(([key, field]) => [key, convert(field, `${at}.${key}`, isOfOrm(key))]);
-    if (isRow) data.push(["toJSON()", convert(toJSON.call(value), `${at}.toJSON()`, isMachinery)]);
+    if (isRow(value)) data.push(["toJSON()", convert(value.toJSON(), `${at}.toJSON()`, isMachinery)]);
     return Object.fromEntries(data);
   }
 
   return convert(root, path, false);
+}
+
+function isInstance(value: object): boolean {
+  return ![Object.prototype, null].includes(Object.getPrototypeOf(value));
+}
+
+function isRow(value: object): value is { toJSON(): unknown } {
+  return isInstance(value) && typeof Object(value).toJSON === "function";
 }
 
 /** JSON drops symbols, and writes `null` for `NaN` and `Infinity`. */

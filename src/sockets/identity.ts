@@ -1,5 +1,6 @@
 /** Tells a client whether two of its connections are the same to the application, without showing it the assigns. */
 
+import { isDeepStrictEqual } from "node:util";
 import { hashOf } from "../auth/claims-hash.js";
 import type { Credential } from "../auth/mount-auth.js";
 import type { ReportError } from "../shared/error-hook.js";
@@ -131,7 +132,9 @@ function assignsHash(
       permissions,
       watched: socket.auth?.watchedClaims && claimsHash,
     };
-    return identityKeys.sign(hashOf(comparableData(all, "", "count")))[0];
+    const data = comparableData(all, "", "count");
+    // The copy has lost which objects are shared, and the hash of 0.7 depends on that.
+    return identityKeys.sign(hashOf(isDeepStrictEqual(data, all) ? all : data))[0];
   } catch {
     // The field is optional, and `describe` has reported what matters.
     return undefined;

@@ -78,6 +78,10 @@ describe("assigns", () => {
       "an instance that toJSON leaves out",
       (org) => Object.assign(new Model(1), { org: Object.assign(new Row(1), { props: { org } }) }),
     ],
+    [
+      "a field with an underscore",
+      (org) => Object.assign(new Model(1), { _org: Object.assign(new Row(1), { props: { org } }) }),
+    ],
     ["a regular expression", (org) => new RegExp(`^${org}:`)],
     ["a field that isn't enumerable", (org) => Object.defineProperty({}, "org", { value: org })],
     ["a getter", (org) => Object.defineProperty({}, "org", { get: () => org, enumerable: true })],
@@ -115,6 +119,15 @@ describe("assigns", () => {
     expect(node.logger.lines[0]).toMatchObject({
       fields: { reason, fix: expect.stringContaining("identity") },
     });
+  });
+
+  it("are equal whether an object is shared or copied", async () => {
+    const org = { id: 1 };
+    const { identities } = await identitiesOf([
+      [org, org],
+      [org, { ...org }],
+    ]);
+    expect(identities[0]).toBe(identities[1]);
   });
 
   it("can't be guessed: nothing in the greeting depends on them without the node's key", async () => {

@@ -1,10 +1,10 @@
 /** Each kind of work, through each way in which the identity can change or stay, with each kind of credentials. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { effectScope, ref } from "vue";
 import { z } from "zod";
 import { bindChannel } from "../../src/bindings.js";
-import { setPresence } from "../../src/client.js";
+import { connect, setPresence } from "../../src/client.js";
 import { channel, refuse, type SocketAuth, socket } from "../../src/index.js";
 import { useChannel } from "../../src/vue.js";
 import { withDocument } from "../../src/yjs.js";
@@ -401,6 +401,32 @@ it("the console says why a presence from under an expired first token is dropped
   session.claims = { exp: 9e9 };
   await settled(counter.join());
   expect(warnings).toContainEqual(expect.stringMatching(/presence was dropped.*`user`/));
+});
+
+it("the first fallback to long polling opens one session, although each token is a new one", async () => {
+  let tokens = 0;
+  const token = () => JSON.stringify({ sub: "ada", iat: Date.now() / 1_000, jti: String(++tokens) });
+  const app = socket({ auth: { verifier: jsonVerifier } }).channel(
+    "shop",
+    channel()
+      .join()
+      .on("order", () => {}),
+  );
+  const { network } = await start({ socket: app, longpoll: true }, { options: { token } });
+  network.blocksWebSockets = true;
+  vi.stubGlobal("fetch", network.poll.bind(network));
+  onTestFinished(() => void vi.unstubAllGlobals());
+
+  const client = connect("ws://node/socket", {
+    transport: network.transport,
+    token,
+    longPollFallbackMs: 1_000,
+  });
+  onTestFinished(client.disconnect);
+  const shop = client.channel("shop");
+  const before = network.connects;
+  await settled(Promise.all([shop.join(), shop.push("order")]));
+  expect(network.connects - before).toBe(1);
 });
 
 it("params that change alone, such as a ticket, end nothing", async () => {
