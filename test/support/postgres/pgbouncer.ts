@@ -37,10 +37,21 @@ ${settings.join("\n")}
 `,
   );
 
-  const child = spawn(program.path, [ini], { ...postgresUser, cwd: "/", stdio: "ignore" });
+  const child = spawn(program.path, [ini], {
+    ...postgresUser,
+    cwd: "/",
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  let log = "";
+  child.stderr.on("data", (chunk) => {
+    log = (log + chunk).slice(-10_000);
+  });
+
   const ended = once(child, "exit");
   const url = `${urlOf(folder, "postgres")}&port=${port}`;
   await until(() => psql(url, "").then(() => true), "PgBouncer is ready");
+  // Until then, that client counts against `max_client_conn`.
+  await until(() => log.includes("client close request"), "PgBouncer has seen psql leave");
 
   async function end(): Promise<void> {
     child.kill("SIGKILL");
