@@ -194,6 +194,7 @@ describe("a list that is hidden after an expired token", () => {
       [1, 0],
       ({ session }) => Object.assign(session, { claims: { sub: "omar" } }),
     ],
+    ["is gone after a sign-out", [1, 0], ({ session }) => Object.assign(session, { claims: null })],
     [
       "is gone after a refused join",
       [1, 0],
@@ -223,13 +224,13 @@ describe("a list that is hidden after an expired token", () => {
   });
 });
 
-it("a list is hidden after a revocation, until the same user has joined again", async () => {
+it("a list does not come back after a revocation", async () => {
   const { node, session, page, lengths } = await open();
   node.core.revoke({ user: "ada" });
   session.claims = { iat: Date.now() / 1_000 + 5 };
 
   await pass(20_000);
-  expect([page.get().status, lengths]).toEqual(["joined", [1, 0, 1]]);
+  expect([page.get().status, lengths]).toEqual(["joined", [1, 0]]);
 });
 
 it("a handle that joins during renewToken() shares the join, and pending pushes get their replies", async () => {
