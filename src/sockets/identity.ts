@@ -1,6 +1,5 @@
 /** Tells a client whether two of its connections are the same to the application, without showing it the assigns. */
 
-import { isDeepStrictEqual } from "node:util";
 import { hashOf } from "../auth/claims-hash.js";
 import type { Credential } from "../auth/mount-auth.js";
 import type { ReportError } from "../shared/error-hook.js";
@@ -115,7 +114,7 @@ function describe(
   }
 }
 
-/** 0.7 has the same hash, so a page keeps its identity during that deploy. */
+/** Tells a Yjs provider when to retry refused edits. Open pages compare it across a deploy, so its form must not change. */
 function assignsHash(
   { path, socket, identityKeys }: IdentityContext,
   { assigns, id }: IdentifiedSession,
@@ -132,9 +131,7 @@ function assignsHash(
       permissions,
       watched: socket.auth?.watchedClaims && claimsHash,
     };
-    const data = comparableData(all, "", "count");
-    // The copy has lost which objects are shared, and the hash of 0.7 depends on that.
-    return identityKeys.sign(hashOf(isDeepStrictEqual(data, all) ? all : data))[0];
+    return identityKeys.sign(hashOf(comparableData(all, "", "count")))[0];
   } catch {
     // The field is optional, and `describe` has reported what matters.
     return undefined;
