@@ -1,5 +1,5 @@
 import { copyJson } from "../shared/json.js";
-import { withoutErrors } from "../shared/json-errors.js";
+import { type LossyValue, toSendable } from "../shared/sendable.js";
 import type { Chunk, Message } from "./chat-state.js";
 import { isUnfinished } from "./conversation.js";
 
@@ -27,17 +27,13 @@ const deltaFields: Readonly<Record<string, string>> = {
 /** Marks a `finish` without a reason. Only hand-written streams send one, to say that they are complete. */
 const UNSTATED = "unstated";
 
-/** Runs before the SDK gets the chunk, because the SDK merges metadata, which would make an error's fields those of a plain object. */
-function withoutErrorsIn(chunk: Chunk): Chunk {
-  // A chunk is a plain object, so it keeps its fields.
-  return withoutErrors(chunk) as Chunk;
-}
-
 /** Reads a model's stream at its own pace, and keeps only the newest version of the message. So a slow store builds no queue. */
 export class AnswerReader {
   message: Message;
   failure: { readonly cause: unknown } | undefined = undefined;
   hasEnded = false;
+  /** The first value whose content JSON drops. Failing the attempt would discard a tool's result, and run the tool again. */
+  loss: LossyValue | undefined = undefined;
 
   /** Feeds the SDK, as long as the SDK reads. */
   #input: ReadableStreamDefaultController<Chunk> | undefined = undefined;
@@ -65,7 +61,7 @@ export class AnswerReader {
 
     // A broken stream also closes the input, because an error would discard the chunks that the SDK has not read yet.
     void stream
-      .pipeTo(new WritableStream({ write: (chunk) => this.#take(withoutErrorsIn(chunk)) }), { signal })
+      .pipeTo(new WritableStream({ write: (chunk) => this.#take(this.#toSendable(chunk)) }), { signal })
       .catch(fail)
       .then(() => {
         this.passDeltas();
@@ -77,6 +73,15 @@ export class AnswerReader {
       .then(() => {
         this.hasEnded = true;
       });
+  }
+
+  /** Runs before the SDK gets the chunk, because the SDK merges metadata, which would make an error's fields those of a plain object. */
+  #toSendable(chunk: Chunk): Chunk {
+    const onLoss = (error: LossyValue): void => {
+      this.loss ??= error;
+    };
+    // A chunk is a plain object, so it keeps its fields.
+    return toSendable(chunk, { root: "chunk", onLoss }) as Chunk;
   }
 
   /** Gives the waiting deltas to the SDK. `message` has them before the next timer fires. */

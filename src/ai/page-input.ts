@@ -3,8 +3,8 @@
 import { type Checked, check } from "../channels/schema.js";
 import { RoomChange } from "../rooms/commit/room-change.js";
 import { shortened } from "../rooms/commit/stored-reply.js";
-import { withoutErrors } from "../shared/json-errors.js";
 import { error, meansNo, Reply, requireSync } from "../shared/result.js";
+import { toSendable } from "../shared/sendable.js";
 import { isLargeFile, type Message, type Part, type RequestData, reasons } from "./chat-state.js";
 import type { ChatRoom } from "./conversation.js";
 import type { Attachment, CheckedField, Settings } from "./options.js";
@@ -44,7 +44,7 @@ export function readQuestion(room: ChatRoom, payload: unknown, settings: Setting
   // Through JSON, because a schema can return a `Date`.
   return checked instanceof Reply
     ? checked
-    : JSON.parse(JSON.stringify({ ...question, metadata: withoutErrors(checked) }));
+    : JSON.parse(JSON.stringify(toSendable({ ...question, metadata: checked }, { root: "message" })));
 }
 
 /** The data of a request on top of the `earlier` data, or its refusal. */

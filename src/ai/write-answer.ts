@@ -1,7 +1,8 @@
+import { RoomChange } from "../rooms/commit/room-change.js";
 import type { Task } from "../rooms/room-types.js";
 import { copyJson } from "../shared/json.js";
-import { withoutErrors } from "../shared/json-errors.js";
 import { Reply } from "../shared/result.js";
+import { toSendable } from "../shared/sendable.js";
 import { AnswerReader } from "./answer-reader.js";
 import { type Chunk, endsWithResults, type Message, type StoredChat } from "./chat-state.js";
 import {
@@ -84,7 +85,9 @@ export async function writeAnswer(task: Task<StoredChat, object>, settings: Sett
   }
 
   // Also after an error, because the unsaved rest can have the result of a tool.
-  const { message, failure } = reader;
+  const { message, failure, loss } = reader;
+  if (loss) await task.update((room) => RoomChange.report(room, loss, "task"));
+
   if (failure) {
     await save(message, "writing");
     throw failure.cause;
@@ -106,7 +109,7 @@ async function askModel(
   if (isStream(answer)) return answer;
 
   const isRefusal = answer instanceof Reply && answer.status === "error";
-  const { reason } = fieldsOf(isRefusal && withoutErrors(answer.response));
+  const { reason } = fieldsOf(isRefusal && toSendable(answer.response));
   if (typeof reason === "string") return reason;
 
   throw new TypeError(

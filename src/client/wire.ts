@@ -1,5 +1,6 @@
 import { isTooDeep, nestingMax } from "../channels/protocol/json-depth.js";
 import { phx } from "../channels/protocol/message.js";
+import { parseKeepingDigits } from "../shared/large-integers.js";
 import { toBytes, toText } from "./text.js";
 
 /** A message of the server. */
@@ -72,7 +73,7 @@ export function faultOf(frame: Frame, frameBytesMax: number): string | undefined
 }
 
 export function decode(data: string | ArrayBuffer): ServerMessage {
-  if (typeof data === "string") return JSON.parse(data);
+  if (typeof data === "string") return parseKeepingDigits(data);
 
   const [kind] = new Uint8Array(data);
   if (kind === kinds.push) {

@@ -14,7 +14,7 @@ import { NodeMetrics } from "../metrics/node-metrics.js";
 import { invalid } from "../options/option-checks.js";
 import { SimurghError } from "../shared/errors.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
-import { isRecord } from "../shared/json.js";
+import { copyJson, isRecord } from "../shared/json.js";
 import { Pacer } from "../shared/pacer.js";
 import { error, type Sendable } from "../shared/result.js";
 import { type Mount, mountSocket } from "../sockets/mount.js";
@@ -249,7 +249,7 @@ export class Dashboard {
     return channel()
       .join((ch): Welcome => {
         ch.afterJoin(() => this.#refresh());
-        return { node: this.#core.name, history: this.#history };
+        return { node: this.#core.name, history: copyJson(this.#history) };
       })
       .onOther((_ch, action, payload): Sendable => {
         const fields = isRecord(payload) ? payload : {};

@@ -4,6 +4,7 @@ import type { EndpointCore } from "../endpoint/endpoint.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import { ACCEPTED, type Call, idempotencyKeyOf, objectBody } from "./call.js";
 import type { Caller } from "./caller.js";
+import { Digits } from "./digits.js";
 import { ApiFailure, forbidden } from "./failure.js";
 import { identifyRequest, type KeyedRequest } from "./idempotency-keys.js";
 import { type ApiMessage, readMessages } from "./messages.js";
@@ -12,9 +13,14 @@ import { messageOfPath, supabaseForm } from "./supabase.js";
 /** `POST /broadcast`. All messages are checked before the first one is sent. */
 export async function broadcast(call: Call): Promise<HttpAnswer> {
   const { core, caller, idempotencyKeys } = call;
-  const given = call.segments.length === 0 ? readMessages(objectBody(call)) : [messageOfPath(call)];
+  const digits = new Digits(call.body);
+  const given =
+    call.segments.length === 0
+      ? readMessages(objectBody(call, digits.mark))
+      : [messageOfPath(call, digits.mark)];
   const messages = given.flatMap((message) => permittedForms(call, message));
   for (const { topic, event } of messages) core.pubsub.names.checkMessage(topic, event);
+  for (const message of new Set([...given, ...messages])) digits.restore(message);
 
   if (caller.kind === "user") {
     for (const message of given) caller.limiter.checkPayload(payloadBytes(message));

@@ -3,6 +3,7 @@ import { isTooDeep, nestingMax } from "../channels/protocol/json-depth.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import { isRecord } from "../shared/json.js";
+import { quoteLargeIntegers } from "../shared/large-integers.js";
 import type { MaybePromise } from "../shared/result.js";
 import { type Handshake, header } from "../sockets/connect-request.js";
 import type { ApiAction, Caller } from "./caller.js";
@@ -70,8 +71,8 @@ export function idempotencyKeyOf(call: Call): string | undefined {
   return key;
 }
 
-/** Parses the body. Throws an `ApiFailure`. */
-export function jsonBody({ body }: Call): unknown {
+/** Parses the body. An integer that would be rounded becomes a string that starts with `mark`, or else is refused. Throws an `ApiFailure`. */
+export function jsonBody({ body }: Call, mark?: () => string): unknown {
   if (!isUtf8(body)) throw badBody("the body is not valid UTF-8: encode the JSON as UTF-8");
 
   // Ignores a byte order mark, which programs on Windows may write.
@@ -79,16 +80,22 @@ export function jsonBody({ body }: Call): unknown {
   // Otherwise a message could fail when others of the request are sent.
   if (isTooDeep(text)) throw badBody(`the body is nested deeper than ${nestingMax} levels`);
 
+  const exact = quoteLargeIntegers(text, (digits) => {
+    if (mark === undefined)
+      throw badBody(`the integer ${digits.slice(0, 40)} would be rounded: send it as a string`);
+    return mark() + digits;
+  });
+
   try {
-    return JSON.parse(text);
+    return JSON.parse(exact);
   } catch {
     throw badBody("the body must be JSON");
   }
 }
 
 /** Parses a body that must be an object. Throws an `ApiFailure`. */
-export function objectBody(call: Call): Readonly<Record<string, unknown>> {
-  const body = jsonBody(call);
+export function objectBody(call: Call, mark?: () => string): Readonly<Record<string, unknown>> {
+  const body = jsonBody(call, mark);
   if (!isRecord(body)) throw badBody("the body must be a JSON object");
 
   return body;

@@ -3,6 +3,7 @@
 import { presenceEvents } from "../channels/protocol/presence.js";
 import { plainMessageOf, SimurghError } from "../shared/errors.js";
 import { type HttpAnswer, json } from "../shared/http-answer.js";
+import { toSendable } from "../shared/sendable.js";
 import { type Call, topicInPath } from "./call.js";
 import { ApiFailure, forbidden } from "./failure.js";
 
@@ -25,7 +26,9 @@ export async function readPresence(call: Call): Promise<HttpAnswer> {
     ...(after === null ? {} : { after }),
     ...(limit === null ? {} : { limit: Number(limit) }),
   });
-  return json(200, page);
+
+  // It has the fields that the application's `fetch` has added.
+  return json(200, Object(toSendable(page, { root: "page" })));
 }
 
 /** `GET /history/TOPIC` */

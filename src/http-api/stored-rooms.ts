@@ -91,7 +91,7 @@ async function importLines(call: Call, rooms: StoredRooms): Promise<HttpAnswer> 
 
 async function set(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {
   const topic = allowed(call, topicInPath(call, "rooms/set"));
-  const { state, stateVersion, ifRevision } = objectBody(call);
+  const { state, stateVersion, ifRevision } = objectBody(call, () => "");
   requireExactJson(new TextDecoder().decode(call.body));
 
   const options = {

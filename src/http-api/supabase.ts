@@ -14,7 +14,7 @@ export function supabaseMessage(topic: string, event: string, payload: unknown):
 }
 
 /** The message of `httpSend`: its topic and event are in the path, and the body is the payload. */
-export function messageOfPath(call: Call): ApiMessage {
+export function messageOfPath(call: Call, mark: () => string): ApiMessage {
   const { segments, query, body } = call;
   const [topic, events, event, ...more] = segments;
   if (topic === undefined || events !== "events" || event === undefined || more.length > 0) throw notFound();
@@ -24,7 +24,7 @@ export function messageOfPath(call: Call): ApiMessage {
   }
 
   const isBytes = header(call, "content-type") === "application/octet-stream";
-  return supabaseMessage(topic, event, isBytes ? body : jsonBody(call));
+  return supabaseMessage(topic, event, isBytes ? body : jsonBody(call, mark));
 }
 
 /**

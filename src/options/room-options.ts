@@ -6,8 +6,7 @@ export interface RoomOptions {
    * Maximum bytes of a state as JSON. An action that makes the state larger is refused. The same limit applies to a room's members, and to
    * one action's broadcasts and reply. Default: 1,000,000 for the state, and 256,000 for the others.
    *
-   * Setting it, even to its default, turns off the limits on the number of keys and objects in a state. A value above 256,000 also turns off
-   * the one for a client's payload. See docs/room-limits.md.
+   * Above 1,000,000, the limits on the keys and objects of a state and of a client's payload grow in proportion. See docs/room-limits.md.
    */
   readonly stateBytesMax: number;
   /** Maximum actions that wait for one room on one node. Further actions are refused. Default: 1,000. */

@@ -1,3 +1,4 @@
+import { shared } from "../channels/delivery/payload.js";
 import { presenceDiff, presenceEvents, presenceMeta } from "../channels/protocol/presence.js";
 import type { PresenceMemory } from "../limits/presence-memory.js";
 import type { ReportError } from "../shared/error-hook.js";
@@ -8,7 +9,7 @@ import { ChangeThrottle, type ThrottledSession } from "./change-throttle.js";
 import { type ClientUpdate, Delivery } from "./delivery.js";
 import { type Fetched, type FetchedDiff, Fetcher } from "./fetcher.js";
 import { ListFeeds, type TopicSource } from "./list-feeds.js";
-import { ListSnapshot } from "./list-snapshot.js";
+import { ListSnapshot, stateToEncode } from "./list-snapshot.js";
 import type {
   PresenceFault,
   PresenceNode,
@@ -35,7 +36,7 @@ const fixes: { readonly [Fault in PresenceFault]?: string } = {
   key_invalid: "the key must be a string, such as String(user.id)",
   key_too_long: `the key must be at most ${KEY_BYTES_MAX} bytes`,
   topic_too_long: `the topic must be at most ${TOPIC_CHARS_MAX} characters`,
-  meta_invalid: "the meta must be a JSON object",
+  meta_invalid: "the meta must be a JSON object, without values such as NaN or a Map",
   meta_too_large: "track less data, or increase metaBytesMax in presence()",
   too_many_presences: "increase presencesPerChannelMax of presence()",
 };
@@ -142,7 +143,7 @@ export class NodePresence {
 
   /** Adds a presence, which is removed when the channel ends. */
   track(channel: TrackedChannel, topic: string, key: string, meta: unknown): PresenceResult {
-    const { metaBytesMax, presencesPerChannelMax } = this.settings;
+    const { presencesPerChannelMax } = this.settings;
     const tracked = this.presencesOf(channel);
 
     if (topic.length > TOPIC_CHARS_MAX) return this.#refuse(topic, "topic_too_long");
@@ -154,7 +155,7 @@ export class NodePresence {
     if (this.find(channel, topic, key) !== undefined) return this.#refuse(topic, "already_tracked");
     if (tracked.length >= presencesPerChannelMax) return this.#refuse(topic, "too_many_presences");
 
-    const copy = copyMeta(meta, metaBytesMax);
+    const copy = this.#copyMeta(topic, meta);
     if (typeof copy === "string") return this.#refuse(topic, copy);
 
     const entry = this.#tracker.own.add(topic, key, copy);
@@ -179,7 +180,7 @@ export class NodePresence {
     current = this.find(channel, topic, key);
     if (current === undefined) return this.#refuse(topic, "nopresence");
 
-    const copy = copyMeta(meta, this.settings.metaBytesMax);
+    const copy = this.#copyMeta(topic, meta);
     if (typeof copy === "string") return this.#refuse(topic, copy);
 
     const replace = (before: Entry, after: Entry): void => {
@@ -191,6 +192,11 @@ export class NodePresence {
 
     this.#settleChange(channel, topic);
     return { ok: true, ref: updated.ref };
+  }
+
+  #copyMeta(topic: string, meta: unknown): ReturnType<typeof copyMeta> {
+    const report = (cause: unknown): void => this.#context.reportError(cause, { kind: "presence", topic });
+    return copyMeta(meta, this.settings.metaBytesMax, report);
   }
 
   #settleChange({ session }: TrackedChannel, topic: string): void {
@@ -243,7 +249,13 @@ export class NodePresence {
       topic,
       () => this.fetcher.state(topic, entries),
       (presences) => {
-        channel.push(presenceEvents.state, presences);
+        try {
+          channel.push(presenceEvents.state, presences);
+        } catch (cause) {
+          // As with a diff, the client gets the list without the fields of `fetch`.
+          this.reportCrash(cause, topic);
+          channel.push(presenceEvents.state, shared(stateToEncode(entries)));
+        }
         if (count !== undefined) channel.push(presenceEvents.count, count);
       },
     );
@@ -375,7 +387,7 @@ export class NodePresence {
     } catch (cause) {
       // `fetch` added a value that is not JSON. Clients need the diff to keep their lists correct.
       this.reportCrash(cause, topic);
-      pubsub.localBroadcast(topic, presenceEvents.diff, presenceDiff(diff));
+      pubsub.localBroadcast(topic, presenceEvents.diff, shared(presenceDiff(diff)));
     }
   }
 

@@ -4,21 +4,14 @@ import type { ChannelsOf, EventOf, PayloadOf, RoomAt } from "../channels/channel
 import type { CheckedTopic, TopicsOf } from "../channels/checked-topic.js";
 import type { HistoryPage } from "../history/node-history.js";
 import type { CallOptions, RoomHandle } from "../rooms/room-types.js";
-import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { callingTask } from "../shared/calling-task.js";
-import { withoutErrors } from "../shared/json-errors.js";
 import { OptionalPromise } from "../shared/optional-promise.js";
+import { toSendable } from "../shared/sendable.js";
 import { PublishError } from "./publish-error.js";
 import { type PublisherOptions, type RequestOptions, requester } from "./requests.js";
 
 /** A room remembers a call for 120 s. The rest is left for the last attempt to reach it. */
 const CALL_RETRY_MS = 90_000;
-
-/** For all publishers, because an application may create one for each request. */
-const binaryFields = new BinaryFieldWarnings(
-  { warn: (message, fields) => console.warn(`simurgh: ${message}`, fields) },
-  ENCODE_AS_TEXT,
-);
 
 /** An application without declared types: any topic, event and payload. */
 export interface AnyApp {
@@ -154,7 +147,6 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions, extra?:
 
     const { signal, idempotencyKey = randomKey() } = given;
     const body = { messages: messages.map(toJsonMessage) };
-    for (const { event, payload } of messages) binaryFields.check("broadcast", event, payload);
 
     await request({ path: "broadcast", body, idempotencyKey, signal });
   }
@@ -165,11 +157,15 @@ export function createPublisher<App = AnyApp>(options: PublisherOptions, extra?:
       payload: unknown,
       { id = randomKey(), assigns, only }: CallOptions = {},
     ) {
-      binaryFields.check("call", action, payload);
-
       // The room's load would otherwise wait for the final task that waits for this call.
       const finalTask = callingTask.get();
-      const body = { action, payload: toSendable(payload), assigns: withoutErrors(assigns), only, finalTask };
+      const body = {
+        action,
+        payload: toPayload(payload),
+        assigns: assigns && toSendable(assigns, { root: "assigns" }),
+        only,
+        finalTask,
+      };
       const retries = { idempotencyKey: id, retryForMs: CALL_RETRY_MS };
       const path = topicPath("call", topic);
       return request({ path, body, ...retries, resultField: "status", signal });
@@ -234,15 +230,15 @@ function topicPath(route: string, topic: string, params: Readonly<Record<string,
 
 /** Leaves out other fields, to which the API may give a meaning. */
 function toJsonMessage({ topic, event, payload }: Message): Message {
-  return { topic, event, payload: toSendable(payload) };
+  return { topic, event, payload: toPayload(payload) };
 }
 
-function toSendable(payload: unknown): unknown {
+function toPayload(payload: unknown): unknown {
   // JSON would turn bytes into an object with a key for each of them.
   if (ArrayBuffer.isView(payload) || payload instanceof ArrayBuffer) {
     throw new TypeError("the HTTP API accepts a JSON object as the payload, not bytes");
   }
-  return withoutErrors(payload);
+  return payload === undefined ? undefined : toSendable(payload);
 }
 
 /** `crypto.randomUUID` is missing in pages without TLS. */

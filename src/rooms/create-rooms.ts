@@ -1,7 +1,6 @@
 import type { PubSub } from "../channels/delivery/pubsub.js";
 import type { SessionHost } from "../channels/host.js";
 import type { NodeHistory } from "../history/node-history.js";
-import { BinaryFieldWarnings, ENCODE_AS_TEXT } from "../shared/binary-field-warnings.js";
 import { RoomMemory } from "./limits/memory.js";
 import { TaskBudget } from "./limits/task-budget.js";
 import { UnchangedRooms } from "./limits/unchanged-rooms.js";
@@ -46,7 +45,6 @@ export function createRooms(
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),
     taskBudget: new TaskBudget(),
     unchangedRooms: UnchangedRooms.of(store),
-    binaryFields: new BinaryFieldWarnings(logger, ENCODE_AS_TEXT),
     crashes: undefined,
   });
 }

@@ -1,6 +1,5 @@
 import type { ClusterClock } from "../cluster/cluster-clock.js";
 import type { RoomOptions } from "../options/room-options.js";
-import type { BinaryFieldWarnings } from "../shared/binary-field-warnings.js";
 import type { ReportError } from "../shared/error-hook.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
@@ -44,7 +43,6 @@ export interface RoomContext {
   readonly memory: RoomMemory;
   readonly taskBudget: TaskBudget;
   readonly unchangedRooms: UnchangedRooms;
-  readonly binaryFields: BinaryFieldWarnings;
   /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
   readonly restMs: () => number;
   /** The id that tells this cluster from others in a store. Undefined: no other cluster can reach the store. */

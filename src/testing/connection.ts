@@ -1,5 +1,6 @@
 import { roomEvents } from "../channels/protocol/room.js";
 import type { Session } from "../channels/session.js";
+import { stringify } from "../client/stringify.js";
 import { bytesOf, decode, encode, type ServerMessage } from "../client/wire.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import { openSession } from "../sockets/connect.js";
@@ -91,7 +92,7 @@ export class Connection {
     this.#replies.set(ref, undefined);
 
     // A topic has one join at a time, so its name can be the reference of the join.
-    const frame = encode([topic, ref, topic, event], bytesOf(payload) ?? JSON.stringify(payload));
+    const frame = encode([topic, ref, topic, event], bytesOf(payload) ?? stringify(payload));
     if (typeof frame === "string") this.#session.onText(frame);
     else this.#session.onBinary(frame);
 

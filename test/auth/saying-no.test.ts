@@ -101,7 +101,7 @@ const file = { type: "file", url: "https://files.example/a.png", mediaType: "ima
 const chat = { readUIMessageStream: () => new ReadableStream(), answer: () => new ReadableStream() };
 
 /** These are ordinary results of a handler. */
-const replies: Way[] = ["a Response", "false", "null", "nothing"];
+const replies: Way[] = ["false", "null", "nothing"];
 
 /** `passes`: whether the client gets what it asks for. `yes`: a result that lets it. `admitting`: the ways that don't refuse. */
 const callbacks: Record<string, { passes(say: Say): Promise<boolean>; yes: unknown; admitting?: Way[] }> = {

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { WebSocket } from "ws";
 import { Pushes } from "../../src/client/pushes.js";
 import { type Client, connect } from "../../src/client.js";
@@ -61,18 +61,6 @@ describe("a push", () => {
     const { one } = await open();
     expect(await one.push("note", { n: 1 })).toBeUndefined();
     expect(received).toEqual([{ n: 1 }]);
-  });
-
-  it("is sent with one warning if a field has bytes", async () => {
-    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const { one, other } = await open();
-
-    for (const topic of [one, other]) await topic.push("note", { n: 1, data: new ArrayBuffer(2) });
-    await one.push("bytes", new ArrayBuffer(2));
-
-    expect(received).toHaveLength(2);
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(/a field of the push note .* base64/)]]);
   });
 
   it("is rejected with the limit if it is too large or too deep, and nothing else is touched", async () => {

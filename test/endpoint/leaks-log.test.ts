@@ -35,8 +35,7 @@ async function open(schema: Schema) {
   const plain = channel()
     .presence(schema)
     .join(() => {})
-    .on("say", schema, () => {})
-    .on("bytes", (_ch, payload) => ({ [String(Object(payload).name)]: new Uint8Array(1) }));
+    .on("say", schema, () => {});
   const room = channel()
     .state(() => ({}))
     .join(() => {})
@@ -279,14 +278,6 @@ it.each<[string, (scene: Scene) => Promise<unknown>]>([
     (scene) => post(scene, "broadcast", `{"messages":[{"topic":"plain","event":"a","payload":"${SECRET}"}]}`),
   ],
   ["an unknown event", async ({ join }) => (await join("plain")).push("sya", { a: SECRET }).catch(() => {})],
-  [
-    "a reply with bytes in a field",
-    async ({ join }) => (await join("plain")).push("bytes", { name: SECRET }),
-  ],
-  [
-    "a push with bytes in a field",
-    async ({ join }) => (await join("plain")).push("say", { [SECRET]: new Uint8Array(1) }),
-  ],
   ["a key of the state", ({ endpoint }) => endpoint.room("room").call("date", { name: SECRET })],
   ["a key on a built-in object", ({ endpoint }) => endpoint.room("room").call("pollute", { name: SECRET })],
   [

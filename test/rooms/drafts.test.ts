@@ -6,7 +6,7 @@ import { channel } from "simurgh";
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
 import { applyChanges } from "../../src/rooms/state/changes.js";
-import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
+import { CopyChoice, EARLY_RUNS } from "../../src/rooms/state/copy-choice.js";
 import { diff } from "../../src/rooms/state/diff.js";
 import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { keysOf } from "../../src/rooms/state/large-objects.js";
@@ -127,7 +127,7 @@ function change<Result>(state: Loose, callback: (state: Loose) => Result, choice
     state,
     input: [],
     choice,
-    keysMax: Number.POSITIVE_INFINITY,
+    bounds: { bytes: Infinity, containers: Infinity, keys: Number.POSITIVE_INFINITY },
     callback: (given) => ({ result: callback(given), change: { state: given } }),
   });
   return { result: edited.result, next: loose(plainOf(edited.change?.state ?? null)) };
@@ -540,16 +540,14 @@ describe("an action", () => {
     expect(Serializer.prototype.writeValue).toBe(writeValue);
   });
 
-  it("gets plain objects for a state of 1,000 values, which stay its own afterwards", async () => {
-    const state = { list: padding.slice(2) };
-    let kept: Loose;
+  it("gets plain objects for a state of 1,000 values after its first runs, which stay its own afterwards", () => {
+    const state = deepFreeze({ list: padding.slice(2) });
+    const choice = new CopyChoice();
+    for (let run = 0; run < EARLY_RUNS; run++) change(state, () => {}, choice);
 
-    const { response } = await act(state, (room) => {
-      kept = room.state;
-      return cloneOrNothing(room.state, cloneAtImport);
-    });
+    const { result: kept } = change(state, (given) => given, choice);
 
-    expect(response).toEqual({ result: state });
+    expect(cloneOrNothing(kept, cloneAtImport)).toEqual(state);
     expect(deserialize(serialize(kept))).toEqual(state);
   });
 

@@ -4,6 +4,7 @@ import { types } from "node:util";
 import _ from "lodash";
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
+import { EARLY_RUNS } from "../../src/rooms/state/copy-choice.js";
 import { libraries } from "../fixtures/large-objects/readers.mjs";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
@@ -48,7 +49,10 @@ describe.each([
 
     for (const [index, name] of Object.keys(libraries).entries()) {
       const handle = endpoint.room(`room:${index}`);
-      if (!isDraft) await settled(handle.call(name, { isWarmUp: true }));
+      const warmUps = isDraft ? 0 : count > 5 ? 1 : EARLY_RUNS;
+      await settled(
+        Promise.all(Array.from({ length: warmUps }, () => handle.call(name, { isWarmUp: true }))),
+      );
 
       const touched = handle.call("touch");
       if (commit === "its own commit") await settled(touched);

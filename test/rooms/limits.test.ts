@@ -214,7 +214,8 @@ describe("the payload of a push", () => {
   });
 
   it.each([
-    ["can have more if the application has raised", 1_000_000, "ok"],
+    ["can have more if the application has raised", 2_000_000, "ok"],
+    ["keeps its limit if the application has set the default for", 1_000_000, "error"],
     ["keeps its limit if the application has lowered", 10_000, "error"],
   ])("%s the size of a state", async (_rule, stateBytesMax, status) => {
     const node = await cluster().start(tally, { rooms: { stateBytesMax } });
@@ -236,15 +237,16 @@ describe("an object of the state", () => {
     expect(await mergeOneTooMany({})).toMatchObject({ response: { reason: "state too large" } });
   });
 
-  it("can have more if the application has set the size of a state", async () => {
-    expect(await mergeOneTooMany({ rooms: { stateBytesMax: 1_000_000 } })).toMatchObject({ status: "ok" });
+  it("can have more if the application has raised the size of a state", async () => {
+    expect(await mergeOneTooMany({ rooms: { stateBytesMax: 2_000_000 } })).toMatchObject({ status: "ok" });
   });
 });
 
 describe("the objects and lists of a state", () => {
   it.each([
     ["are limited to 50,000", {}, "error"],
-    ["have no limit if the application has set the size of a state", { stateBytesMax: 1_000_000 }, "ok"],
+    ["keep that limit if the application has set the default size", { stateBytesMax: 1_000_000 }, "error"],
+    ["can be more if it has raised the size", { stateBytesMax: 2_000_000 }, "ok"],
   ])("%s", async (_rule, rooms, status) => {
     const room = (await cluster().start(tally, { rooms })).endpoint.room("room:1");
 

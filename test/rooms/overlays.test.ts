@@ -29,7 +29,13 @@ const cardsOf = (count: number) =>
 
 function act(state: StateValue, action: (state: Loose) => unknown, keysMax = 50_000): Loose {
   const callback = (given: unknown) => ({ result: action(given), change: { state: given } });
-  return edit({ state, input: [], choice: new CopyChoice(), keysMax, callback }).change?.state;
+  return edit({
+    state,
+    input: [],
+    choice: new CopyChoice(),
+    bounds: { bytes: Infinity, containers: Infinity, keys: keysMax },
+    callback,
+  }).change?.state;
 }
 
 /** Unlike `JSON.stringify`, this leaves the overlays as they are. */

@@ -1,15 +1,13 @@
 import { expect, it } from "vitest";
 import { sizeLimitsOf } from "../../src/rooms/limits/size-limits.js";
 
-const OFF = Number.POSITIVE_INFINITY;
-
 it.each([
   // The option, the state, output and members, keys and containers, a payload's pieces.
   [undefined, 1_000_000, 256_000, 50_000, 30_000],
-  [100_000, 100_000, 100_000, OFF, 30_000],
-  [256_000, 256_000, 256_000, OFF, 30_000],
-  [256_001, 256_001, 256_001, OFF, OFF],
-  [1_000_000, 1_000_000, 1_000_000, OFF, OFF],
+  [100_000, 100_000, 100_000, 50_000, 30_000],
+  [256_001, 256_001, 256_001, 50_000, 30_000],
+  [1_000_000, 1_000_000, 1_000_000, 50_000, 30_000],
+  [2_500_000, 2_500_000, 2_500_000, 125_000, 75_000],
 ])("resolves stateBytesMax: %s", (option, state, bytes, count, pieces) => {
   expect(sizeLimitsOf(option)).toEqual({
     stateBytesMax: state,

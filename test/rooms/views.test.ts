@@ -254,8 +254,9 @@ describe("the result of a view", () => {
       deepFreeze({ a: { b: undefined }, c: [Number.NaN], d: [new Date(0)] }),
     ],
   ])("is what JSON makes of %s", (_what, result) => {
-    expect(viewToJson(result)).toEqual(JSON.parse(toJson(result)));
-    expect(JSON.stringify(viewToJson(result))).toBe(toJson(result));
+    const text = toJson(result, { onLoss() {} });
+    expect(viewToJson(result)).toEqual(JSON.parse(text));
+    expect(JSON.stringify(viewToJson(result))).toBe(text);
   });
 
   it("follows a frozen object whose parts can change", () => {

@@ -4,7 +4,7 @@ import { checkNames } from "../../options/read-options.js";
 import type { Clock } from "../../shared/clock.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Json } from "../../shared/json.js";
-import { withoutErrors } from "../../shared/json-errors.js";
+import { toSendable } from "../../shared/sendable.js";
 import { invalidOption } from "../token.js";
 import { decodeTerm, encodeTuple } from "./term.js";
 
@@ -134,7 +134,11 @@ function refused(reason: PhoenixTokenRefusal): PhoenixTokenResult {
 function pack(data: Json, signedAtMs: number, maxAgeSeconds: number): Buffer {
   try {
     if (!Number.isFinite(signedAtMs)) throw new RangeError("signedAtSeconds must be finite");
-    return encodeTuple([JSON.parse(JSON.stringify(withoutErrors(data))), signedAtMs, maxAgeSeconds]);
+    return encodeTuple([
+      JSON.parse(JSON.stringify(toSendable(data, { root: "data" }))),
+      signedAtMs,
+      maxAgeSeconds,
+    ]);
   } catch (cause) {
     throw new SimurghError("token_data_invalid", "the token's data cannot be serialized as JSON", { cause });
   }

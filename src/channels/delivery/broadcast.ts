@@ -1,5 +1,6 @@
 import { SimurghError } from "../../shared/errors.js";
 import type { Json } from "../../shared/json.js";
+import { parseKeepingDigits } from "../../shared/large-integers.js";
 import type { Frame } from "../frame.js";
 import { asUserBytes, checkField, USER_BROADCAST } from "./binary-message.js";
 import { bytesOf, toObjectJson } from "./payload.js";
@@ -62,13 +63,18 @@ export class Broadcast {
   }
 
   /** Creates a broadcast. Throws if the payload cannot be sent. */
-  static of(topic: string, event: string, payload: unknown): Broadcast {
+  static of(
+    topic: string,
+    event: string,
+    payload: unknown,
+    write: (payload: unknown) => string = toObjectJson,
+  ): Broadcast {
     const bytes = bytesOf(payload);
     if (bytes !== undefined) return new Broadcast(topic, event, bytes);
 
     const user = asUserBytes(event, payload);
     return user === undefined
-      ? new Broadcast(topic, event, toObjectJson(payload))
+      ? new Broadcast(topic, event, write(payload))
       : new Broadcast(topic, event, user.payload, user.event);
   }
 
@@ -92,8 +98,7 @@ export class Broadcast {
     const { content, userEvent } = this;
     if (typeof content === "string") {
       if (this.#parsed === undefined) {
-        // JSON.parse returns only JSON values.
-        this.#parsed = JSON.parse(content) as Json;
+        this.#parsed = parseKeepingDigits<Json>(content);
         this.onParsed?.();
       }
       return this.#parsed;

@@ -1,6 +1,6 @@
 import { SimurghError } from "../../shared/errors.js";
-import { withoutErrors } from "../../shared/json-errors.js";
-import { isPromise, requireAwaited } from "../../shared/result.js";
+import { parseKeepingDigits } from "../../shared/large-integers.js";
+import { LossyValue, type SendOptions, toSendable } from "../../shared/sendable.js";
 
 /** The bytes of a payload; undefined: it is sent as JSON, which would write an ArrayBuffer as `{}`. */
 export function bytesOf(payload: unknown): Uint8Array | undefined {
@@ -8,40 +8,35 @@ export function bytesOf(payload: unknown): Uint8Array | undefined {
   return payload instanceof ArrayBuffer ? new Uint8Array(payload) : undefined;
 }
 
-/** JSON text of any value, with only the message and `code` of its errors. Throws `payload_not_json` for values that JSON cannot write. */
-export function toJson(value: unknown): string {
-  requireAwaited(value);
-
-  let sendable: unknown;
-  let text: string | undefined;
+/** JSON text of any value, with only the message and `code` of its errors. Throws `payload_not_json` for what `toSendable` refuses. */
+export function toJson(value: unknown, options?: SendOptions): string {
   try {
-    sendable = withoutErrors(value);
-    text = JSON.stringify(sendable);
+    return JSON.stringify(toSendable(value, options));
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
-    const fix = why.endsWith("BigInt") ? ": convert it with String(…)" : "";
-    throw new SimurghError("payload_not_json", `the payload cannot be serialized as JSON: ${why}${fix}`, {
-      cause,
-    });
+    throw notJson(cause);
   }
-  if (text === undefined) throw new SimurghError("payload_not_json", `${typeof value} is not a JSON value`);
+}
 
-  // JSON writes a promise as `{}`.
-  if (typeof sendable === "object" && sendable !== null)
-    for (const part of Object.values(sendable))
-      if (isPromise(part) && text.includes("{}")) requireAwaited(part);
+function notJson(cause: unknown): SimurghError {
+  if (!(cause instanceof LossyValue)) {
+    const why = cause instanceof Error ? cause.message : String(cause);
+    return new SimurghError("payload_not_json", `the value cannot be serialized as JSON: ${why}`, { cause });
+  }
 
-  return text;
+  // The stack is logged, so only the message gets the keys.
+  const error = new SimurghError("payload_not_json", cause.messageWithoutKeys, { cause });
+  error.message = `${error.code}: ${cause.message}`;
+  return error;
 }
 
 /** JSON text of an object. Throws `payload_not_object` for all other values, and for objects such as a Date. */
-export function toObjectJson(value: unknown): string {
+export function toObjectJson(value: unknown, options?: SendOptions): string {
   if (typeof value === "object" && value !== null) {
     // Shared texts skip the check below, because `startsWith` copies a concatenated string.
     const sharedText = sharedTexts.get(value);
     if (sharedText !== undefined) return sharedText;
 
-    const text = toJson(value);
+    const text = toJson(value, options);
     if (text.startsWith("{")) return text;
   }
   throw new SimurghError("payload_not_object", "push and broadcast take a JSON object or a Uint8Array");
@@ -58,6 +53,11 @@ export function shared(payload: object, json = JSON.stringify(payload)): object 
   return payload;
 }
 
+/** Like `shared`, for a payload that may be shared already. */
+export function asJson(payload: object): object {
+  return sharedTexts.has(payload) ? payload : shared(payload);
+}
+
 /** A string, or white space outside of strings. */
 const stringOrSpace = /("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g;
 
@@ -68,7 +68,7 @@ const stringOrSpace = /("[^"\\]*(?:\\.[^"\\]*)*")|\s+/g;
 export function parseKeepingText(text: string): object {
   let payload: unknown;
   try {
-    payload = JSON.parse(text);
+    payload = parseKeepingDigits(text);
   } catch (cause) {
     throw new SimurghError("payload_not_json", "the payload is not valid JSON", { cause });
   }

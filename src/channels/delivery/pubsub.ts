@@ -2,14 +2,12 @@ import { setImmediate } from "node:timers";
 import type { HealthPort } from "../../cluster/health.js";
 import type { PubSubAdapter, PubSubEvent, PubSubHost } from "../../cluster/pubsub-adapter.js";
 import { traced, traces } from "../../metrics/tracing.js";
-import { BinaryFieldWarnings } from "../../shared/binary-field-warnings.js";
 import { stackOf } from "../../shared/errors.js";
 import { Fifo } from "../../shared/fifo.js";
 import type { Logger } from "../../shared/logger.js";
 import { SENT } from "../../shared/receipt.js";
 import { onRejection } from "../../shared/result.js";
 import { ThrottledLogger } from "../../shared/throttled-logger.js";
-import { asUserBytes } from "./binary-message.js";
 import type { BroadcastEvent } from "./broadcast.js";
 import { Broadcast } from "./broadcast.js";
 import { ReservedNames } from "./reserved-names.js";
@@ -56,7 +54,6 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   /** `publish` and `publishLocally` check their names. The other methods also serve the nodes, so their callers must check. */
   readonly names = new ReservedNames();
   /** For all that the application sends on this node, except from rooms. */
-  readonly binaryFields: BinaryFieldWarnings;
   readonly #adapter: PubSubAdapter;
   readonly #context: PubSubContext;
   /** For lines of this registry; the adapter has its own logger. */
@@ -85,7 +82,6 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     this.#context = context;
     this.#logger = new ThrottledLogger(context.logger, context.clock);
     this.nodeName = context.nodeName;
-    this.binaryFields = new BinaryFieldWarnings(context.logger);
   }
 
   /** Starts the adapter. Rejects with its `SimurghError`. */
@@ -222,7 +218,6 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   /** Sends an event of the application, and keeps it if the topic has history for it. Throws for invalid input, and returns a receipt. */
   publish(topic: string, event: string, payload: object): Promise<void> {
     this.names.checkMessage(topic, event);
-    this.checkFields("broadcast", event, payload);
 
     if (this.history?.keeps(topic, event) === true) return this.history.broadcast(topic, event, payload);
 
@@ -233,18 +228,17 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   /** Sends an event of the application to the subscribers on this node. */
   publishLocally(topic: string, event: string, payload: object): void {
     this.names.checkMessage(topic, event);
-    this.checkFields("broadcast", event, payload);
     this.localBroadcast(topic, event, payload);
   }
 
-  /** Warns about bytes in a field, unless they go to Supabase's clients, which have a frame for them. */
-  checkFields(kind: "broadcast" | "push", event: string, payload: object): void {
-    if (asUserBytes(event, payload) === undefined) this.binaryFields.check(kind, event, payload);
+  /** The nodes' own messages hold none of the application's values but as JSON, and may be as large as a room. */
+  #broadcastOf(topic: string, event: string, payload: object): Broadcast {
+    return Broadcast.of(topic, event, payload, this.names.isInternal(topic) ? JSON.stringify : undefined);
   }
 
   /** Sends to all subscribers on all nodes except `from`. Throws if the payload cannot be sent. */
   broadcast(topic: string, event: string, payload: object, from?: object, room?: string): void {
-    const send = (): void => this.send(Broadcast.of(topic, event, payload).inRoom(room), from);
+    const send = (): void => this.send(this.#broadcastOf(topic, event, payload).inRoom(room), from);
     // Nodes tell each other of themselves by topics with this prefix.
     if (topic.startsWith("phx")) send();
     else traced(traces.broadcast, { topic, event }, send);
@@ -265,7 +259,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
     const report = this.#reporter("engine failed to publish");
 
     try {
-      onRejection(this.#adapter.publish(topic, Broadcast.of(topic, event, payload).encode()), report);
+      onRejection(this.#adapter.publish(topic, this.#broadcastOf(topic, event, payload).encode()), report);
     } catch (cause) {
       report(cause);
     }
@@ -282,7 +276,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
 
   /** Sends to all subscribers on this node. */
   localBroadcast(topic: string, event: string, payload: object): void {
-    this.dispatch(Broadcast.of(topic, event, payload));
+    this.dispatch(this.#broadcastOf(topic, event, payload));
   }
 
   dispatch(broadcast: Broadcast, from?: object): void {

@@ -26,6 +26,7 @@ import type { Broadcast } from "./broadcast.js";
 import { EncodedFrame } from "./encoded-frame.js";
 import type { FrameFormat } from "./frame-format.js";
 import { bytesOf, toJson, toObjectJson } from "./payload.js";
+import { Refusal } from "./refusal.js";
 
 /** The topic and join_ref of a message to a client. */
 export interface Address {
@@ -76,6 +77,8 @@ export function encodeText(
   );
 }
 
+const REPLY = { root: "reply" };
+
 /** Throws if the response cannot be sent. */
 export function encodeReply(vsn: Vsn, to: Address, ref: Ref, reply: Reply, code?: string): Frame {
   const { status, response } = reply;
@@ -91,7 +94,8 @@ export function encodeReply(vsn: Vsn, to: Address, ref: Ref, reply: Reply, code?
 
   const statusJson = status === "ok" ? '"ok"' : quote(status);
   const codeJson = code === undefined ? "" : `,"code":${quote(code)}`;
-  const payload = `{"status":${statusJson},"response":${toJson(response)}${codeJson}}`;
+  const responseJson = reply instanceof Refusal ? JSON.stringify(response) : toJson(response, REPLY);
+  const payload = `{"status":${statusJson},"response":${responseJson}${codeJson}}`;
   return encodeText(vsn, to, ref, phx.reply, payload);
 }
 

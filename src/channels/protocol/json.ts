@@ -1,5 +1,6 @@
 import { isRecord } from "../../shared/json.js";
 import { parseInSteps, type Steps } from "../../shared/json-in-steps.js";
+import { parseKeepingDigits, quoteLargeIntegers } from "../../shared/large-integers.js";
 import { isTooDeep } from "./json-depth.js";
 import { checkMessage, type Message, ProtocolFault, type Ref } from "./message.js";
 
@@ -7,7 +8,7 @@ import { checkMessage, type Message, ProtocolFault, type Ref } from "./message.j
 export function parseJson(text: string): unknown {
   checkDepth(text);
   try {
-    return JSON.parse(text);
+    return parseKeepingDigits(text);
   } catch {
     throw new ProtocolFault("not JSON");
   }
@@ -17,7 +18,7 @@ export function parseJson(text: string): unknown {
 export function* parseJsonInSteps(text: string): Steps<unknown> {
   checkDepth(text);
   try {
-    return yield* parseInSteps(text);
+    return yield* parseInSteps(quoteLargeIntegers(text));
   } catch {
     throw new ProtocolFault("not JSON");
   }

@@ -1,20 +1,30 @@
 import { isRecord, type JsonObject } from "../../shared/json.js";
-import { withoutErrors } from "../../shared/json-errors.js";
+import { TooLarge, toSendable, WEIGHT_PER_BYTE_MAX } from "../../shared/sendable.js";
 
 export const metaDepthMax = 32;
+
+/** The refs of a listed meta don't count against the limit. */
+const REFS_BYTES_MAX = 200;
 
 /**
  * Copies a meta as JSON does, so that later changes by the caller have no effect. A meta must be an object. The refs are
  * removed, because applications often copy a listed meta. Returns a text if the meta is refused: the reason.
  */
-export function copyMeta(meta: unknown, bytesMax: number): JsonObject | "meta_invalid" | "meta_too_large" {
+export function copyMeta(
+  meta: unknown,
+  bytesMax: number,
+  onInvalid?: (cause: unknown) => void,
+): JsonObject | "meta_invalid" | "meta_too_large" {
   if (!isRecord(meta)) return "meta_invalid";
 
+  const weightMax = (bytesMax + REFS_BYTES_MAX) * WEIGHT_PER_BYTE_MAX;
   let text: string | undefined;
   try {
-    text = JSON.stringify(withoutRefs(withoutErrors(meta)));
-  } catch {
-    // It contains itself, or a bigint.
+    text = JSON.stringify(withoutRefs(toSendable(meta, { root: "meta", weightMax })));
+  } catch (cause) {
+    if (cause instanceof TooLarge) return "meta_too_large";
+
+    onInvalid?.(cause);
     return "meta_invalid";
   }
 

@@ -1,5 +1,6 @@
 /** Finds what `JSON.parse` changes silently. Node 20 does not give a reviver the source of a value. */
 
+import { significantDigits } from "../../shared/large-integers.js";
 import { invalidInput, shortened } from "./input-checks.js";
 
 /** The most digits that `toPrecision` gives. */
@@ -65,12 +66,6 @@ function isExact(literal: string): boolean {
   // Other languages print the same fraction with more digits: 0.1 as 0.10000000000000001.
   if (Number.isInteger(value) || digits.length > DIGITS_MAX) return false;
   return digits === significantDigits(value.toPrecision(digits.length));
-}
-
-/** `15` for both `1.50` and `0.15e3`. */
-function significantDigits(literal: string): string {
-  const [mantissa = ""] = literal.split(/e/i);
-  return /[1-9](\d*[1-9])?/.exec(mantissa.replace(".", ""))?.[0] ?? "";
 }
 
 /** An import names the line itself. */

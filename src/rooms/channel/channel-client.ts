@@ -1,4 +1,5 @@
 import type { AttachedChannel } from "../../channels/attachment.js";
+import { asJson } from "../../channels/delivery/payload.js";
 import { encodeExactPush } from "../../channels/delivery/serializer.js";
 import { closeCodes } from "../../channels/protocol/close-codes.js";
 import {
@@ -109,8 +110,8 @@ export class ChannelClient implements Client {
 export function sendRoomEvent(channel: AttachedChannel, event: string, payload: object): void {
   const { writer, session } = channel;
 
-  if (session.clientName === undefined) writer.push(channel, event, payload);
-  else writer.send(encodeExactPush(channel, event, payload));
+  if (session.clientName === undefined) writer.push(channel, event, asJson(payload));
+  else writer.send(encodeExactPush(channel, event, asJson(payload)));
 }
 
 /** As in a drain: the client connects again, and the load balancer chooses its node. */

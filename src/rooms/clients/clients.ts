@@ -2,13 +2,14 @@ import { type KnownBlocks, roomEvents } from "../../channels/protocol/room.js";
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Cancel } from "../../shared/clock.js";
 import type { Pacer } from "../../shared/pacer.js";
-import { reportCrash } from "../commit/crashes.js";
+import { reportCrash, reportLoss } from "../commit/crashes.js";
 import { isAlive, isSameInstance } from "../instances.js";
 import type { Commit, RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { StateValue } from "../state/overlay.js";
 import { sizeOf } from "../state/state-size.js";
 import { type KnownDiff, StatePayloads } from "./state-payloads.js";
+import type { ViewLosses } from "./views.js";
 
 /** A node encodes and sends about this much of a state in a millisecond. */
 const BYTES_PER_MS = 200_000;
@@ -52,7 +53,7 @@ interface Shown {
 }
 
 /** The clients of one node in a room, and the state that each of them has. */
-export class Clients {
+export class Clients implements ViewLosses {
   readonly definition: RoomDefinition;
   readonly #topic: string;
   readonly #context: RoomContext;
@@ -66,6 +67,7 @@ export class Clients {
   #payloads: StatePayloads | undefined = undefined;
   #followers = 0;
   #isCatchingUp = false;
+  #hasReportedLoss = false;
 
   constructor(topic: string, definition: RoomDefinition, context: RoomContext) {
     this.definition = definition;
@@ -77,6 +79,15 @@ export class Clients {
   /** Whether a channel or a subscription needs the commits of the room. A client follows from the start of its join. */
   get isFollowed(): boolean {
     return this.#followers > 0;
+  }
+
+  get onLoss(): ViewLosses["onLoss"] {
+    if (this.#hasReportedLoss) return undefined;
+
+    return (error) => {
+      this.#hasReportedLoss = true;
+      reportLoss(this.#context, error, { kind: "view", topic: this.#topic });
+    };
   }
 
   follow(): Cancel {
@@ -112,7 +123,7 @@ export class Clients {
     if (last.stateVersion > this.definition.stateVersion) return undefined;
 
     await this.#pacer.reserve(sizeOf(last.state).jsonBytes / BYTES_PER_MS);
-    const payloads = new StatePayloads(this.definition, last, undefined);
+    const payloads = new StatePayloads(this.definition, last, undefined, this);
     if (!mayShow(payloads, client)) return undefined;
 
     try {
@@ -171,7 +182,12 @@ export class Clients {
     const lacksMembers = !isOpen && record.lastMembers === undefined;
     const withMembers = lacksMembers ? { ...record, members: known?.members ?? [] } : record;
 
-    this.#payloads = new StatePayloads(this.definition, withMembers, this.size > 0 ? knownDiff : undefined);
+    this.#payloads = new StatePayloads(
+      this.definition,
+      withMembers,
+      this.size > 0 ? knownDiff : undefined,
+      this,
+    );
     for (const [client, shown] of this.#clients) {
       // The news of a gap must precede the broadcasts that follow the gap.
       const maySkip = continues && !shown.hasGap && mayShow(this.#payloads, client);

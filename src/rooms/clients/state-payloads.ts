@@ -17,7 +17,7 @@ import { isStateObject, keysIn, objectOf, plainOf, type StateValue, valueIn } fr
 import { migratedStateOf } from "../state/state.js";
 import { StateText } from "./state-text.js";
 import { isConstant } from "./view-json.js";
-import { Views } from "./views.js";
+import { type ViewLosses, Views } from "./views.js";
 
 /** The changes of a commit. They serve the clients that have the state before it, and no view. */
 export interface KnownDiff {
@@ -49,13 +49,20 @@ export class StatePayloads {
   readonly record: RoomRecord;
   readonly #definition: RoomDefinition;
   readonly #knownDiff: KnownDiff | undefined;
+  readonly #losses: ViewLosses;
   #views: Views | undefined = undefined;
   #viewers: ReadonlyMap<string, Viewer> | undefined = undefined;
   #sharedWork: SharedWork | undefined = undefined;
   /** The payload of `#knownDiff`, which most clients of most rooms get. */
   #knownPayload: object | undefined = undefined;
 
-  constructor(definition: RoomDefinition, record: RoomRecord, knownDiff: KnownDiff | undefined) {
+  constructor(
+    definition: RoomDefinition,
+    record: RoomRecord,
+    knownDiff: KnownDiff | undefined,
+    losses: ViewLosses,
+  ) {
+    this.#losses = losses;
     this.#definition = definition;
     this.record = record;
     this.#knownDiff = knownDiff;
@@ -74,7 +81,11 @@ export class StatePayloads {
   /** Throws what `migrate` throws. */
   views(): Views {
     const { view, secretField } = this.#definition;
-    this.#views ??= new Views(view, without(secretField, migratedStateOf(this.#definition, this.record)));
+    this.#views ??= new Views(
+      view,
+      without(secretField, migratedStateOf(this.#definition, this.record)),
+      this.#losses,
+    );
     return this.#views;
   }
 

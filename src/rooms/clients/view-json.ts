@@ -1,18 +1,34 @@
 import { toJson } from "../../channels/delivery/payload.js";
 import type { Json } from "../../shared/json.js";
-import { withoutErrors } from "../../shared/json-errors.js";
 import { isPromise } from "../../shared/result.js";
+import {
+  type LossyValue,
+  TooLarge,
+  toSendable,
+  VALUE_WEIGHT,
+  WEIGHT_MAX,
+  WEIGHT_PER_BYTE_MAX,
+} from "../../shared/sendable.js";
 import type { JsonContainer } from "../state/changes.js";
 import { INHERITED_VALUES } from "../state/inherited-names.js";
 
 /** A deeper value may contain itself. */
 const DEPTH_MAX = 200;
 
-/** Lists and objects that were found to be plain JSON, and deeply frozen. `Object.isFrozen` says neither. */
-const constants = new WeakSet<object>();
+/** Lists and objects that were found to be plain JSON, and deeply frozen, with their weights. `Object.isFrozen` says neither. */
+const constants = new WeakMap<object, number>();
 
 /** A view has returned what an object inherits, such as `Object` for `hands.constructor`. */
 class InheritedValue extends TypeError {}
+
+export interface ViewOptions {
+  /** Throws a `TypeError` for an inherited value. Default: false. */
+  readonly refusesInherited?: boolean;
+  /** See `toSendable`. */
+  readonly weightMax?: number;
+  /** Gets the first value whose content JSON has dropped. */
+  readonly onLoss?: ((error: LossyValue) => void) | undefined;
+}
 
 /** Whether `viewToJson` passes on this value as it is, as it does with the containers of a state. */
 export function isConstant(value: unknown): value is JsonContainer {
@@ -21,79 +37,131 @@ export function isConstant(value: unknown): value is JsonContainer {
 
 /**
  * The result of a view as a client would parse it. Containers of the frozen state stay the same objects, and are read only the first time.
- * Throws `payload_not_json` for values that JSON cannot write, and with `refusesInherited` a TypeError for an inherited value.
+ * Throws `payload_not_json` for values that JSON cannot write, and `TooLarge`.
  */
-export function viewToJson(result: unknown, { refusesInherited = false } = {}): Json {
+export function viewToJson(result: unknown, options: ViewOptions = {}): Json {
+  const { refusesInherited = false, weightMax = WEIGHT_MAX, onLoss } = options;
   if (isConstant(result)) return result;
   if (refusesInherited && INHERITED_VALUES.has(result)) throw new InheritedValue();
-  if (!isPlain(result) || Object.values(result).some(isPromise)) return JSON.parse(toJson(result));
 
+  // A forgotten `await` is refused, because no client could ever use that view.
+  if (isPlain(result) && Object.values(result).some(isPromise)) toJson(result, { root: "view" });
+
+  const conversion = new ViewConversion(weightMax);
+  const checks = { root: "view", weightMax, onLoss: onLoss ?? ignore };
+  if (!isPlain(result)) return JSON.parse(toJson(result, checks) ?? "null");
+
+  let json: Json | undefined;
   try {
-    return convert(result, "", 0) ?? null;
+    json = conversion.convert(result, "", 0);
   } catch (cause) {
-    if (refusesInherited && cause instanceof InheritedValue) throw cause;
+    if (cause instanceof TooLarge || (refusesInherited && cause instanceof InheritedValue)) throw cause;
 
     // `toJson` names the fault and its fix.
-    return JSON.parse(toJson(result));
+    return JSON.parse(toJson(result, checks));
   }
+
+  // Only `toSendable` finds the path of a loss, and looks for escapes.
+  const needsWalk =
+    (conversion.hasLoss && onLoss !== undefined) || conversion.weight * WEIGHT_PER_BYTE_MAX > weightMax;
+  if (needsWalk) toSendable(result, checks);
+  return json ?? null;
 }
 
-/** Undefined for values that JSON leaves out. */
-function convert(value: unknown, key: string | number, depth: number): Json | undefined {
-  if (value === undefined || value === null || typeof value === "string" || typeof value === "boolean")
-    return value;
-  if (typeof value === "number") return Number.isFinite(value) ? value : null;
-  if (isFrozenJson(value, depth)) return value;
-  if (INHERITED_VALUES.has(value)) throw new InheritedValue();
+function ignore(): void {}
 
-  if (!isPlain(value)) {
+class ViewConversion {
+  hasLoss = false;
+  weight = 0;
+  readonly #weightMax: number;
+
+  constructor(weightMax: number) {
+    this.#weightMax = weightMax;
+  }
+
+  /** Undefined for values that JSON leaves out. */
+  convert(value: unknown, key: string | number, depth: number): Json | undefined {
+    const weight = weightIfFrozen(value, depth);
+    this.#weigh(weight ?? VALUE_WEIGHT);
+
+    // `weightIfFrozen` has found that it's JSON.
+    if (weight !== undefined) return value as Json;
+    if (value === undefined && typeof key === "string") return undefined;
+    if (INHERITED_VALUES.has(value)) throw new InheritedValue();
+    if (!isPlain(value)) return this.#convertOther(value, key);
+    if (depth > DEPTH_MAX) throw new RangeError("the view is nested too deeply");
+
+    return Array.isArray(value) ? this.#convertList(value, depth + 1) : this.#convertObject(value, depth + 1);
+  }
+
+  #convertList(list: readonly unknown[], depth: number): JsonContainer {
+    const items: Json[] = [];
+    for (let index = 0; index < list.length; index++)
+      items.push(this.convert(list[index], index, depth) ?? null);
+    return items;
+  }
+
+  #convertObject(object: object, depth: number): JsonContainer {
+    // Spreading defines the keys, so `__proto__` is a key like any other.
+    const copy: Record<string, Json> = { ...object };
+
+    for (const key of Object.keys(copy)) {
+      this.#weigh(key.length);
+      const child = this.convert(copy[key], key, depth);
+      if (child === undefined) delete copy[key];
+      else copy[key] = child;
+    }
+    return copy;
+  }
+
+  #convertOther(value: unknown, key: string | number): Json | undefined {
+    const onLoss = (): void => {
+      this.hasLoss = true;
+    };
+
     // The value is stringified under its key, because `toJSON` is called with it.
-    const [parsed] = Object.values<Json>(JSON.parse(JSON.stringify(withoutErrors({ [key]: value }))));
+    const text = toJson({ [key]: value }, { root: "view", weightMax: this.#weightMax - this.weight, onLoss });
+    this.#weigh(text.length);
+
+    const [parsed] = Object.values<Json>(JSON.parse(text));
+    if (parsed === undefined && typeof key === "number") onLoss();
     return parsed;
   }
 
-  if (depth > DEPTH_MAX) throw new RangeError("the view is nested too deeply");
-
-  return Array.isArray(value) ? convertList(value, depth + 1) : convertObject(value, depth + 1);
-}
-
-function convertList(list: readonly unknown[], depth: number): JsonContainer {
-  const items: Json[] = [];
-  for (let index = 0; index < list.length; index++) items.push(convert(list[index], index, depth) ?? null);
-  return items;
-}
-
-function convertObject(object: object, depth: number): JsonContainer {
-  // Spreading defines the keys, so `__proto__` is a key like any other.
-  const copy: Record<string, Json> = { ...object };
-
-  for (const key of Object.keys(copy)) {
-    const child = convert(copy[key], key, depth);
-    if (child === undefined) delete copy[key];
-    else copy[key] = child;
+  #weigh(weight: number): void {
+    this.weight += weight;
+    if (this.weight > this.#weightMax) throw new TooLarge("view");
   }
-  return copy;
 }
 
-/** Whether converting would change nothing, and no getter can change the value later. It adds what it finds to `constants`. */
-function isFrozenJson(value: unknown, depth: number): value is Json {
-  if (typeof value === "number") return Number.isFinite(value);
-  if (value === null || typeof value === "string" || typeof value === "boolean" || isConstant(value))
-    return true;
-  if (depth > DEPTH_MAX || !Object.isFrozen(value) || !isPlain(value)) return false;
+/** Undefined unless converting would change nothing, and no getter can change the value later. It adds what it finds to `constants`. */
+function weightIfFrozen(value: unknown, depth: number): number | undefined {
+  if (typeof value === "string") return VALUE_WEIGHT + value.length;
+  if (value === null || typeof value === "boolean" || Number.isFinite(value)) return VALUE_WEIGHT;
+  if (typeof value !== "object") return undefined;
 
+  const known = constants.get(value);
+  if (known !== undefined || depth > DEPTH_MAX || !Object.isFrozen(value) || !isPlain(value)) return known;
+
+  const keys = Array.isArray(value) ? [] : Object.keys(value);
   const children: unknown[] = Array.isArray(value)
     ? [...value]
-    : Object.keys(value).map((key) => Object.getOwnPropertyDescriptor(value, key)?.value);
-  if (!children.every((child) => isFrozenJson(child, depth + 1))) return false;
+    : keys.map((key) => Object.getOwnPropertyDescriptor(value, key)?.value);
 
-  constants.add(value);
-  return true;
+  let weight = keys.reduce((sum, key) => sum + key.length, VALUE_WEIGHT);
+  for (const child of children) {
+    const childWeight = weightIfFrozen(child, depth + 1);
+    if (childWeight === undefined) return undefined;
+    weight += childWeight;
+  }
+
+  constants.set(value, weight);
+  return weight;
 }
 
 /** Whether JSON writes a value by its items or keys. Test runners such as Jest have an `Object` of their own. */
 function isPlain(value: unknown): value is object {
-  if (typeof value !== "object" || value === null) return false;
+  if (typeof value !== "object" || value === null || isPromise(value)) return false;
   if ("toJSON" in value && typeof value.toJSON === "function") return false;
   if (Array.isArray(value)) return true;
 

@@ -1,11 +1,13 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
+import { type LossyValue, WEIGHT_MAX, WEIGHT_PER_BYTE_MAX } from "../../shared/sendable.js";
 import { withOwnAssigns } from "../members/own-assigns.js";
 import type { Viewer } from "../room-types.js";
 import { namesOfUser } from "../state/inherited-names.js";
 import { plainOf, type StateValue } from "../state/overlay.js";
 import { isFailedCall, isTypeError } from "../state/state.js";
+import { sizeOf } from "../state/state-size.js";
 import { BARE_STATES } from "./bare-state.js";
 import { isConstant, viewToJson } from "./view-json.js";
 
@@ -16,13 +18,21 @@ type Sight =
   | { readonly kind: "personal"; readonly view: View }
   | { readonly kind: "common"; readonly result: StateValue };
 
+/** A view that refused a value would lock its clients out, so it's sent all the same. */
+export interface ViewLosses {
+  /** Undefined once a loss has been reported, because each later state is likely to have the same one. */
+  readonly onLoss: ((error: LossyValue) => void) | undefined;
+}
+
 /** What the clients see of one frozen state. A view that reads only the state runs once for all of them. */
 export class Views {
   readonly #state: StateValue;
+  readonly #losses: ViewLosses;
   #sight: Sight;
 
-  constructor(view: View | undefined, state: StateValue) {
+  constructor(view: View | undefined, state: StateValue, losses: ViewLosses) {
     this.#state = state;
+    this.#losses = losses;
 
     if (view === undefined) this.#sight = { kind: "common", result: state };
     else this.#sight = { kind: view.length >= 2 ? "personal" : "untried", view };
@@ -79,7 +89,7 @@ export class Views {
   /** The view runs as plain JavaScript, unless it then fails or returns an inherited value: `hands[name] ?? []`. */
   #run(view: (state: Json) => unknown): Json {
     try {
-      return viewToJson(requireSync("view", view(plainOf(this.#state))) ?? null, { refusesInherited: true });
+      return this.#toJson(view(plainOf(this.#state)), true);
     } catch (cause) {
       if (!isTypeError(cause)) throw cause;
     }
@@ -87,7 +97,7 @@ export class Views {
   }
 
   #runHidingNames(view: (state: Json) => unknown): Json {
-    const runOn = (state: Json): Json => viewToJson(requireSync("view", view(state)) ?? null);
+    const runOn = (state: Json): Json => this.#toJson(view(state), false);
 
     for (const bareStates of BARE_STATES) {
       try {
@@ -98,6 +108,16 @@ export class Views {
       }
     }
     return runOn(plainOf(this.#state));
+  }
+
+  #toJson(result: unknown, refusesInherited: boolean): Json {
+    // A view may always show the whole state.
+    const weightMax = WEIGHT_MAX + sizeOf(this.#state).jsonBytes * WEIGHT_PER_BYTE_MAX;
+    return viewToJson(requireSync("view", result) ?? null, {
+      refusesInherited,
+      weightMax,
+      onLoss: this.#losses.onLoss,
+    });
   }
 }
 

@@ -1,9 +1,9 @@
-import type { CallbackKind } from "../../shared/error-hook.js";
+import type { CallbackKind, ErrorContext } from "../../shared/error-hook.js";
 import { stackOf } from "../../shared/errors.js";
 import type { LogFields } from "../../shared/logger.js";
 import type { RoomHead } from "../record.js";
 import type { RoomContext } from "../room-context.js";
-import { isChangeOfFrozen, isTypeError } from "../state/state.js";
+import { isChangeOfFrozen, isMissingField } from "../state/state.js";
 
 interface Crash {
   readonly kind: CallbackKind;
@@ -42,9 +42,15 @@ export function reportCrash(context: RoomContext, crash: Crash, fields: LogField
   logger.error(`${kind} crashed`, { ...fields, ...hintFor(crash, ids.process), error: stackOf(cause) });
 }
 
+/** For a value that JSON changes, but that is sent all the same. */
+export function reportLoss(context: RoomContext, cause: unknown, where: ErrorContext): void {
+  context.logger.error(`${where.kind} lost a value`, { topic: where.topic, error: stackOf(cause) });
+  context.reportError(cause, where);
+}
+
 function hintFor({ kind, cause, record }: Crash, ownProcess: string): LogFields {
   if (isChangeOfFrozen(cause)) return kind === "view" ? FROZEN_STATE : {};
 
   const beganElsewhere = record?.status === "open" && !record.epoch.startsWith(ownProcess);
-  return beganElsewhere && isTypeError(cause) ? OLD_STATE : {};
+  return beganElsewhere && isMissingField(cause) ? OLD_STATE : {};
 }

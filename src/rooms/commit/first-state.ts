@@ -133,6 +133,6 @@ export class FirstState {
     if (result.status === "ok")
       throw new TypeError("the state callback must return the state itself, or error(…)");
 
-    return new Reply(result.status, JSON.parse(toJson(result.response ?? {})));
+    return new Reply(result.status, JSON.parse(toJson(result.response ?? {}, { root: "reply" })));
   }
 }

@@ -80,7 +80,10 @@ export class JobChanges {
     const job = this.#taskWithLease(lease);
     if (job === undefined || signal.aborted) return failures.taskAborted;
 
-    const reply = this.#room.change({ kind: "task", name: job.name, input: [job.key], needsCopy }, change);
+    const reply = this.#room.change(
+      { kind: "task", name: job.name, input: [job.key], needsCopy, lease },
+      change,
+    );
     if (reply.status === "ok") return reply;
 
     // A task need not await its updates. Those that follow must not continue as if this one had committed.

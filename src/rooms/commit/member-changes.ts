@@ -14,7 +14,8 @@ import {
 import type { ConnectionChange, Enter } from "../operations.js";
 import type { RoomMember } from "../record.js";
 import type { RoomContext } from "../room-context.js";
-import { DONE, type WorkingCopy } from "./working-copy.js";
+import { DONE } from "./output.js";
+import type { WorkingCopy } from "./working-copy.js";
 
 /** The longest further wait that a member gets after a second outage. Otherwise a daily restart would put off a long wait for ever. */
 const FURTHER_WAIT_MS_MAX = 60_000;

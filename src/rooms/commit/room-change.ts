@@ -4,6 +4,7 @@ import { checkRoomEvent } from "../../channels/delivery/reserved-names.js";
 import { roomEvents } from "../../channels/protocol/room.js";
 import type { MembersDefinition, RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
 import { copyText } from "../../shared/copy-text.js";
+import type { CallbackKind } from "../../shared/error-hook.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import { requireSync } from "../../shared/result.js";
@@ -12,6 +13,8 @@ import { visibleOf } from "../members/members.js";
 import type { Job, RoomMember } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
+import { reportLoss } from "./crashes.js";
+import { encodeOutput } from "./output.js";
 
 /** What a callback has asked for, besides the new state. */
 export interface Effects {
@@ -21,6 +24,8 @@ export interface Effects {
   readonly jobs: Map<string, Job | undefined>;
   /** The members that have left. */
   readonly left: RoomMember[];
+  /** Bytes of the broadcasts. Once they're above the scene's limit, later ones aren't encoded. */
+  broadcastBytes: number;
   endsRoom: boolean;
 }
 
@@ -38,6 +43,8 @@ export interface Scene {
   readonly members: ReadonlyMap<string, RoomMember>;
   readonly member: Member | undefined;
   readonly caller: Caller | undefined;
+  /** Maximum bytes of the broadcasts and the reply. */
+  readonly outputBytesMax: number;
 }
 
 /** The `room` that one callback gets. It only records the effects: the working copy decides whether they are applied. */
@@ -49,7 +56,13 @@ export class RoomChange implements UntypedRoom {
   readonly #scene: Scene;
   readonly #context: RoomContext;
   /** Undefined after the callback has returned. */
-  #effects: Effects | undefined = { broadcasts: [], jobs: new Map(), left: [], endsRoom: false };
+  #effects: Effects | undefined = {
+    broadcasts: [],
+    jobs: new Map(),
+    left: [],
+    broadcastBytes: 0,
+    endsRoom: false,
+  };
   /** Undefined until the callback reads them. */
   #members: readonly Member[] | undefined = undefined;
 
@@ -66,6 +79,12 @@ export class RoomChange implements UntypedRoom {
   static loggerOf(room: object): Logger {
     if (#context in room) return room.#context.logger;
     throw new TypeError("not the room of an action");
+  }
+
+  /** For the same packages. Logs an error of their application that fails no callback, and passes it to `onError`. */
+  static report(room: object, cause: unknown, kind: CallbackKind): void {
+    if (!(#context in room)) throw new TypeError("not the room of an action");
+    reportLoss(room.#context, cause, { kind, topic: room.topic });
   }
 
   /** For the same actions. See `ActionCall.caller`. */
@@ -108,8 +127,12 @@ export class RoomChange implements UntypedRoom {
       throw new SimurghError("payload_not_object", "room.broadcast accepts a JSON object, not bytes");
     }
 
-    this.#open("broadcast").broadcasts.push({ event, payload: toObjectJson(payload) });
-    this.#context.binaryFields.check("broadcast", event, payload);
+    const effects = this.#open("broadcast");
+    const bytesLeft = this.#scene.outputBytesMax - effects.broadcastBytes;
+    const { text, bytes } = encodeOutput((weightMax) => toObjectJson(payload, { weightMax }), bytesLeft);
+
+    effects.broadcasts.push({ event, payload: text });
+    effects.broadcastBytes += bytes;
   }
 
   after(delayMs: number, timer: string, key = ""): void {

@@ -21,5 +21,5 @@ export function memberIdOf({ client, session }: AttachedChannel, ids: Ids): stri
 
 /** What a room stores about a member, as JSON text. Throws if the assigns are not JSON. */
 export function identityOf({ client, context }: AttachedChannel): string {
-  return toJson({ user: client.userId, assigns: context.assigns });
+  return toJson({ user: client.userId, assigns: context.assigns }, { root: "member" });
 }

@@ -23,18 +23,24 @@ function equalsJson(value: unknown, json: unknown): boolean {
   return keys.every((key) => equalsJson(Reflect.get(value, key), Reflect.get(json, key)));
 }
 
+/** A view can't refuse, and gets the assigns themselves too. */
+const AS_JSON_WRITES_IT = { onLoss(): void {} };
+
 /** After the join, a handler may add what JSON cannot write, such as a timer. The copy lacks those fields. */
 function textOf(assigns: object): string {
   try {
-    return toJson(assigns);
+    return toJson(assigns, AS_JSON_WRITES_IT);
   } catch {
-    return toJson(Object.fromEntries(Object.entries(assigns).filter(([, value]) => isWritable(value))));
+    return toJson(
+      Object.fromEntries(Object.entries(assigns).filter(([, value]) => isWritable(value))),
+      AS_JSON_WRITES_IT,
+    );
   }
 }
 
 function isWritable(value: unknown): boolean {
   try {
-    toJson(value);
+    toJson(value, AS_JSON_WRITES_IT);
     return true;
   } catch {
     return false;

@@ -9,6 +9,8 @@ const VALUES_PER_USE = 2;
 /** Only a draft can count uses. Each run lowers the measured cost by this share of a copy's cost, so a draft is tried again in time. */
 const DECAY = 0.01;
 
+export const EARLY_RUNS = 100;
+
 const choices = new WeakMap<RoomDefinition, Map<string, CopyChoice>>();
 
 /**
@@ -18,6 +20,7 @@ const choices = new WeakMap<RoomDefinition, Map<string, CopyChoice>>();
 export class CopyChoice {
   /** What a draft has cost lately, in values that could be copied in that time. */
   #draftCost = 0;
+  #runs = 0;
 
   /** The same for all rooms of a channel, so that a new room begins with what the others have shown. */
   static of(definition: RoomDefinition, callbackName: string): CopyChoice {
@@ -30,8 +33,16 @@ export class CopyChoice {
     return choice;
   }
 
-  /** Call it once for each run, with the number of values in the state. */
-  choosesCopy(values: number): boolean {
+  /** Whether the latest run is one of the callback's first. Those get a cheap draft even of a small state, for `OwnObjects.watch`. */
+  get isEarly(): boolean {
+    return this.#runs <= EARLY_RUNS;
+  }
+
+  /** Call it once for each run, with the number of values in the state. A task isn't watched, because it may keep a part and clone it later. */
+  choosesCopy(values: number, mayWatch: boolean): boolean {
+    this.#runs++;
+    if (mayWatch && this.isEarly && this.#draftCost < SMALL_VALUES_MAX) return false;
+
     const valuesMax = Math.max(this.#draftCost, SMALL_VALUES_MAX);
 
     this.#draftCost -= Math.min(values, valuesMax) * DECAY;

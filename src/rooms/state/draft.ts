@@ -16,6 +16,7 @@ import {
   type StateValue,
   writableCopyOf,
 } from "./overlay.js";
+import type { OwnObjects } from "./own-objects.js";
 import { type Container, isContainer } from "./plain-json.js";
 
 /** Noting an item of a list costs as much as looking at ten. */
@@ -29,12 +30,16 @@ export class Drafts {
   readonly #seen = new Map<object, Draft | "added">();
   /** The containers of the state, by their plain copies. */
   readonly #origins = new Map<object, StateValue>();
+  readonly #isWatching: boolean;
   readonly names: HiddenNames;
+  readonly ownObjects: OwnObjects;
   /** How often the callback has read, tested or set a property of a draft. */
   uses = 0;
 
-  constructor(names: HiddenNames) {
+  constructor(names: HiddenNames, ownObjects: OwnObjects, isWatching = false) {
+    this.#isWatching = isWatching;
     this.names = names;
+    this.ownObjects = ownObjects;
   }
 
   /** A plain copy, which shares only the texts. */
@@ -103,7 +108,26 @@ export class Drafts {
     if (!isContainer(value) || this.#seen.has(value)) return;
 
     this.#seen.set(value, "added");
+    if (this.#isWatching) this.#watch(value);
     this.names.adopt(value, (container) => this.draftOf(container) === undefined);
+  }
+
+  /** Notices when the callback replaces the whole state. */
+  watchStateOf(room: { state: unknown }): void {
+    if (!this.#isWatching) return;
+
+    let { state } = room;
+    Object.defineProperty(room, "state", {
+      get: () => state,
+      set: (value) => {
+        state = value;
+        this.#watch(value);
+      },
+    });
+  }
+
+  #watch(value: unknown): void {
+    this.ownObjects.watch(value, (container) => !this.draftOf(container) && !this.#origins.has(container));
   }
 
   isUntouched(value: unknown): value is Container & Json {
@@ -148,6 +172,8 @@ export class Draft implements ProxyHandler<Container> {
   touched: Set<string> | undefined = undefined;
   /** Whether `touched` isn't enough for a complete copy, as after keys were added, removed or moved, or a long list was searched. */
   needsFullPass = false;
+  /** Its next version, which all places that have the draft share. */
+  finalized: StateValue | undefined = undefined;
   readonly #drafts: Drafts;
 
   constructor(drafts: Drafts, base: StateContainer, depth: number, copy: Container | LazyCopy) {

@@ -18,7 +18,15 @@ import {
   valueIn,
 } from "./overlay.js";
 import { type Container, depthOf, finalizeLeaf, isContainer, isPlainObject } from "./plain-json.js";
-import { DEPTH_MAX, NotJson, TooDeep, TooManyKeys } from "./state-errors.js";
+import {
+  DEPTH_MAX,
+  InvalidValue,
+  NotJson,
+  type StateBounds,
+  StateTooLarge,
+  TooDeep,
+} from "./state-errors.js";
+import { sizeOf } from "./state-size.js";
 
 const NO_KEYS: ReadonlySet<string> = new Set();
 
@@ -27,31 +35,53 @@ export class Finalizer {
   /** The inherited names that the callback has added as keys. Unless they were hidden, it may have read the inherited values before. */
   readonly addedNames: string[] = [];
   readonly #drafts: Drafts;
-  readonly #keysMax: number;
+  readonly #bounds: StateBounds;
+  /** The state has at least these. A value counts for each place that has it, so a thousand copies of a list are never made. */
+  #bytes = 0;
+  #containers = 0;
 
-  constructor(drafts: Drafts, keysMax: number) {
+  constructor(drafts: Drafts, bounds: StateBounds) {
     this.#drafts = drafts;
-    this.#keysMax = keysMax;
+    this.#bounds = bounds;
   }
 
   /**
    * Returns a value as a frozen state. Objects of the application are copied, and a property that is undefined counts as missing.
-   * Throws `NotJson` if another node would not read the same value, `TooDeep`, and `TooManyKeys`.
+   * Throws `InvalidValue`, `TooDeep` and `StateTooLarge`.
    *
    * `old` is what the state has had in this place. The value may be the application's own copy of that, as after `map`.
    */
   finalize(value: unknown, old: StateValue | undefined, depth = 0): StateValue {
-    if (!isContainer(value)) return old !== undefined && value === old ? old : finalizeLeaf(value);
+    if (!isContainer(value)) {
+      this.#count(bytesOfLeaf(value));
+      return old !== undefined && value === old ? old : finalizeLeaf(value);
+    }
     if (depth > DEPTH_MAX) throw new TooDeep();
 
     const draft = this.#drafts.draftOf(value);
-    if (draft === undefined) return this.#finalizeAll(value, this.#drafts.originOf(value) ?? old, depth);
+    if (draft === undefined) {
+      const origin = this.#drafts.originOf(value);
+      const finalized = this.#finalizeAll(value, origin ?? old, depth);
+      if (origin === undefined) this.#drafts.ownObjects.admit(value, finalized);
+      return finalized;
+    }
 
-    const finalized = this.#finalizeDraft(draft, depth);
+    const { finalized: earlier } = draft;
+    if (earlier !== undefined) this.#count(sizeOf(earlier).jsonBytes, sizeOf(earlier).containers);
+    draft.finalized = earlier ?? this.#finalizeDraft(draft, depth);
 
-    // The draft may have moved deeper. The containers that it has kept were checked only for its old depth.
-    if (depth > draft.depth && depth + depthOf(plainOf(finalized)) > DEPTH_MAX) throw new TooDeep();
-    return finalized;
+    // The containers that the draft has kept were checked only for its old depth.
+    const hasMoved = earlier !== undefined || depth > draft.depth;
+    if (hasMoved && depth + depthOf(plainOf(draft.finalized)) > DEPTH_MAX) throw new TooDeep();
+    return draft.finalized;
+  }
+
+  #count(bytes: number, containers = 0): void {
+    this.#bytes += bytes;
+    this.#containers += containers;
+
+    if (this.#bytes > this.#bounds.bytes) throw new StateTooLarge("bytes");
+    if (this.#containers > this.#bounds.containers) throw new StateTooLarge("containers");
   }
 
   #finalizeDraft(draft: Draft, depth: number): StateValue {
@@ -74,8 +104,9 @@ export class Finalizer {
       return this.#finalizeAt(key, value, oldValue, depth);
     };
 
+    this.#count(1, 1);
     if (Array.isArray(container))
-      return finalizeList(container, isList(old) ? old : undefined, finalizeValue);
+      return this.#finalizeList(container, isList(old) ? old : undefined, finalizeValue);
     return this.#finalizeObject(container, isStateObject(old) ? old : undefined, finalizeValue);
   }
 
@@ -83,9 +114,9 @@ export class Finalizer {
     if (!isPlainObject(object)) throw new NotJson(`is a ${object.constructor?.name}`);
 
     const keys = Object.keys(object);
-    if (keys.length > this.#keysMax) throw new TooManyKeys();
-
     const oldKeys = old === undefined ? [] : keysIn(old);
+    this.#checkKeys(keys.length, oldKeys.length);
+
     let isSame = keys.length === oldKeys.length;
 
     const values = keys.map((key, index) => {
@@ -94,12 +125,42 @@ export class Finalizer {
       if (oldValue === undefined && isInheritedName(key)) this.addedNames.push(key);
 
       const value = Reflect.get(object, key);
+      if (value !== undefined) this.#count(key.length + '"":,'.length);
+
       const finalized = value === undefined ? undefined : finalizeValue(key, value, oldValue);
       if (!isInPlace || finalized !== oldValue) isSame = false;
       return finalized;
     });
 
     return old !== undefined && isSame ? old : objectOf(keys, values);
+  }
+
+  #finalizeList(
+    list: readonly unknown[],
+    old: readonly Json[] | undefined,
+    finalizeValue: FinalizeValue,
+  ): StateValue {
+    // It begins as a copy of the old list, because V8 is slow to read a frozen one, and most items stay.
+    const items = old === undefined ? [] : [...old];
+    const oldLength = items.length;
+    let isSame = list.length === oldLength;
+
+    // `map` would skip holes, and a spread would fill millions of them before the first one is refused.
+    for (let index = 0; index < list.length; index++) {
+      const value = list[index];
+      const oldItem = index < oldLength ? items[index] : undefined;
+      const isKeptLeaf = value === oldItem && oldItem !== undefined && !isContainer(oldItem);
+      this.#count(",".length + (isKeptLeaf ? bytesOfLeaf(value) : 0));
+      if (isKeptLeaf) continue;
+
+      const item = plainOf(finalizeValue(index, value, oldItem));
+      if (item !== oldItem) isSame = false;
+      items[index] = item;
+    }
+
+    if (old !== undefined && isSame) return old;
+    // A list that has grown has spare places.
+    return Object.freeze(list.length === oldLength ? items : items.slice(0, list.length));
   }
 
   #finalizeTouchedItems(base: readonly Json[], copy: Container, touched: Set<string>, depth: number): Json {
@@ -155,8 +216,13 @@ export class Finalizer {
     if (deleted.size === 0 && values.size === 0) return base;
 
     const next = nextVersion(base, { deleted, values });
-    if (keysIn(next).length > Math.max(this.#keysMax, keysIn(base).length)) throw new TooManyKeys();
+    this.#checkKeys(keysIn(next).length, keysIn(base).length);
     return next;
+  }
+
+  /** An object that is above the limit already can be edited and shrunk. */
+  #checkKeys(count: number, oldCount: number): void {
+    if (count > Math.max(this.#bounds.keys, oldCount)) throw new StateTooLarge("keys");
   }
 
   #finalizeAt(
@@ -168,7 +234,7 @@ export class Finalizer {
     try {
       return this.finalize(value, old, parentDepth + 1);
     } catch (cause) {
-      if (cause instanceof NotJson) cause.path.unshift(key);
+      if (cause instanceof InvalidValue) cause.path.unshift(key);
       throw cause;
     }
   }
@@ -176,29 +242,7 @@ export class Finalizer {
 
 type FinalizeValue = (key: string | number, value: unknown, old: StateValue | undefined) => StateValue;
 
-function finalizeList(
-  list: readonly unknown[],
-  old: readonly Json[] | undefined,
-  finalizeValue: FinalizeValue,
-): StateValue {
-  // It begins as a copy of the old list, because V8 is slow to read a frozen one, and most items stay.
-  const items = old === undefined ? [] : [...old];
-  const oldLength = items.length;
-  let isSame = list.length === oldLength;
-
-  // `map` would skip holes, and a spread would fill millions of them before the first one is refused.
-  for (let index = 0; index < list.length; index++) {
-    const value = list[index];
-    const oldItem = index < oldLength ? items[index] : undefined;
-    const isKeptLeaf = value === oldItem && oldItem !== undefined && !isContainer(oldItem);
-    if (isKeptLeaf) continue;
-
-    const item = plainOf(finalizeValue(index, value, oldItem));
-    if (item !== oldItem) isSame = false;
-    items[index] = item;
-  }
-
-  if (old !== undefined && isSame) return old;
-  // A list that has grown has spare places.
-  return Object.freeze(list.length === oldLength ? items : items.slice(0, list.length));
+/** At least. */
+function bytesOfLeaf(value: unknown): number {
+  return typeof value === "string" ? value.length + '""'.length : 1;
 }

@@ -61,8 +61,13 @@ export function namesOfUser(assigns: object, member: object | undefined): string
 export class HiddenNames {
   readonly #names: readonly string[];
   /** The application's objects that have `prototype` for now, with their own prototypes. */
-  #adopted: { readonly prototype: object; readonly originals: Map<Container, object> } | undefined =
-    undefined;
+  #adopted:
+    | {
+        readonly prototype: object;
+        readonly originals: Map<Container, object>;
+        readonly visited: Set<Container>;
+      }
+    | undefined = undefined;
 
   constructor(names: readonly string[]) {
     this.#names = names;
@@ -81,9 +86,8 @@ export class HiddenNames {
   adopt(value: Container, isOwn: (container: Container) => boolean): void {
     if (this.isEmpty) return;
 
-    this.#adopted ??= { prototype: prototypeWithout(this.#names), originals: new Map() };
-    const { prototype, originals } = this.#adopted;
-    const visited = new Set<Container>();
+    this.#adopted ??= { prototype: prototypeWithout(this.#names), originals: new Map(), visited: new Set() };
+    const { prototype, originals, visited } = this.#adopted;
 
     const visit = (container: unknown, depth: number): void => {
       if (!isContainer(container) || depth > DEPTH_MAX || visited.has(container) || !isOwn(container)) return;

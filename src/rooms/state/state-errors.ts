@@ -7,20 +7,54 @@ export class TooDeep extends RangeError {
   }
 }
 
-/** An object of the state has more keys than the caller allows. */
-export class TooManyKeys extends RangeError {}
+/** How large a state may be. */
+export interface StateBounds {
+  /** Bytes of JSON. */
+  readonly bytes: number;
+  /** Objects and lists. */
+  readonly containers: number;
+  /** The keys of each object. */
+  readonly keys: number;
+}
 
-/** A value would not be the same after it was stored as JSON. */
-export class NotJson extends TypeError {
+export class StateTooLarge extends RangeError {
+  readonly bound: keyof StateBounds;
+
+  constructor(bound: keyof StateBounds) {
+    super(`the state has too many ${bound}`);
+    this.bound = bound;
+  }
+}
+
+/** A value can't be stored. The message continues a sentence that begins with its path. */
+export class InvalidValue extends TypeError {
   /** The keys and indexes that lead to the value. Each level adds its own while the error passes. */
   readonly path: (string | number)[] = [];
 }
 
+/** A value would not be the same after it was stored as JSON. */
+export class NotJson extends InvalidValue {
+  constructor(what: string) {
+    super(
+      `${what}, which JSON cannot store: use objects, arrays, strings, finite numbers, booleans and null`,
+    );
+  }
+}
+
+export class SharedObject extends InvalidValue {
+  constructor() {
+    super(
+      "is a shared object, such as a constant, that has been changed and may hold another room's data: " +
+        "store a copy made with structuredClone(…), and restart the node",
+    );
+  }
+}
+
 /** Any key may have come from a payload, and the message is logged, so it names none: `state.*[0] is a Map`. */
 export class InvalidState extends TypeError {
-  readonly #cause: NotJson;
+  readonly #cause: InvalidValue;
 
-  constructor(cause: NotJson) {
+  constructor(cause: InvalidValue) {
     super(describe(cause, () => "*"));
     this.#cause = cause;
   }
@@ -31,8 +65,7 @@ export class InvalidState extends TypeError {
   }
 }
 
-function describe({ path, message }: NotJson, show: (key: string) => string): string {
+function describe({ path, message }: InvalidValue, show: (key: string) => string): string {
   const steps = path.map((step) => (typeof step === "number" ? `[${step}]` : `.${show(step)}`));
-  const fix = "use objects, arrays, strings, finite numbers, booleans and null";
-  return `state${steps.join("")} ${message}, which JSON cannot store: ${fix}`;
+  return `state${steps.join("")} ${message}`;
 }

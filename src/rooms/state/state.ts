@@ -11,8 +11,9 @@ import { Drafts } from "./draft.js";
 import { Finalizer } from "./finalize.js";
 import { HiddenNames, namesInTexts } from "./inherited-names.js";
 import { plainOf, type StateValue } from "./overlay.js";
+import { LoadedObjects, OwnObjects } from "./own-objects.js";
 import { isContainer } from "./plain-json.js";
-import { InvalidState, NotJson } from "./state-errors.js";
+import { InvalidState, InvalidValue, type StateBounds } from "./state-errors.js";
 import { sizeOf } from "./state-size.js";
 
 /**
@@ -24,6 +25,10 @@ import { sizeOf } from "./state-size.js";
  * and the original error is reported.
  */
 const FROZEN = /read.?only|not extensible|(cannot|unable to) (delete|redefine) property/i;
+
+/** What they say about a use of a missing value. Simurgh's own errors use other words. */
+const MISSING =
+  /propert.* of (undefined|null)|undefined or null|is not (an object|iterable|a function)|in (undefined|null)$|cannot destructure/i;
 
 /** What a callback has made of a state. */
 export interface Edit<Result, State> {
@@ -40,12 +45,14 @@ export interface EditRequest<Result> {
   readonly input: readonly string[];
   /** The inherited names that are the caller's own. They MUST be in `input` too. Default: none. */
   ownNames?(): readonly string[];
-  /** Maximum keys of each object of the next state. */
-  readonly keysMax: number;
+  /** The copying stops as soon as the next state is above these. The caller still has to measure the result. */
+  readonly bounds: StateBounds;
+  /** See `OwnObjects`. */
+  readonly task?: string | undefined;
   readonly choice: CopyChoice;
   /** True: the callback gets a plain copy even if a draft would be faster. */
   readonly needsCopy?: boolean;
-  callback(state: unknown): Edit<Result, unknown>;
+  callback(state: unknown, drafts: Pick<Drafts, "watchStateOf">): Edit<Result, unknown>;
 }
 
 type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, StateValue> } | { readonly cause: unknown });
@@ -58,7 +65,7 @@ type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, StateValue> } | { r
  */
 export function edit<Result>(request: EditRequest<Result>): Edit<Result, StateValue> {
   const { state, input, choice, needsCopy } = request;
-  const prefersCopy = needsCopy || choice.choosesCopy(sizeOf(state).values);
+  const prefersCopy = needsCopy || choice.choosesCopy(sizeOf(state).values, request.task === undefined);
 
   const namesInCall = namesInTexts(input);
   const ownNames = namesInCall.length === 0 ? [] : (request.ownNames?.() ?? []);
@@ -84,11 +91,15 @@ function run<Result>(
   hidden: readonly string[],
   usesCopy: boolean,
 ): Run<Result> {
-  const drafts = new Drafts(new HiddenNames(hidden));
-  const finalizer = new Finalizer(drafts, request.keysMax);
+  const drafts = new Drafts(
+    new HiddenNames(hidden),
+    new OwnObjects(request.task),
+    request.choice.isEarly && !request.needsCopy,
+  );
+  const finalizer = new Finalizer(drafts, request.bounds);
 
   try {
-    const edited = protectingPrototypes(() => (usesCopy ? onCopy : onDraft)(request, drafts));
+    const edited = call(request, drafts, usesCopy);
     const change = edited.change && { state: finalize(edited.change.state, request.state, finalizer) };
     const hasChanges = change !== undefined && (change.state !== request.state || edited.hasEffects);
 
@@ -108,14 +119,22 @@ function run<Result>(
   return run(request, hidden, true);
 }
 
-function onCopy<Result>({ state, callback }: EditRequest<Result>, drafts: Drafts): Edit<Result, unknown> {
-  const copy = drafts.copy(state);
-  drafts.add(copy);
-  return callback(copy);
-}
+function call<Result>(
+  { state, callback }: EditRequest<Result>,
+  drafts: Drafts,
+  usesCopy: boolean,
+): Edit<Result, unknown> {
+  try {
+    return protectingPrototypes(() => {
+      if (!usesCopy) return withCloneableDrafts(drafts, () => callback(drafts.open(state), drafts));
 
-function onDraft<Result>({ state, callback }: EditRequest<Result>, drafts: Drafts): Edit<Result, unknown> {
-  return withCloneableDrafts(drafts, () => callback(drafts.open(state)));
+      const copy = drafts.copy(state);
+      drafts.add(copy);
+      return callback(copy, drafts);
+    });
+  } finally {
+    drafts.ownObjects.noteChanges();
+  }
 }
 
 export function isFailedClone(cause: unknown): boolean {
@@ -131,6 +150,11 @@ export function isChangeOfFrozen(cause: unknown): boolean {
   return isTypeError(cause) && FROZEN.test(messageOf(cause));
 }
 
+/** The callback has used undefined or null as an object, as it would if the state lacked a field. */
+export function isMissingField(cause: unknown): boolean {
+  return isTypeError(cause) && MISSING.test(messageOf(cause));
+}
+
 /** By its name, because test runners such as Jest have a `TypeError` of their own. */
 export function isTypeError(cause: unknown): boolean {
   return isContainer(cause) && Reflect.get(cause, "name") === "TypeError";
@@ -140,15 +164,17 @@ function messageOf(cause: unknown): string {
   return isContainer(cause) ? String(Reflect.get(cause, "message")) : "";
 }
 
+const UNBOUNDED: StateBounds = { bytes: Infinity, containers: Infinity, keys: Infinity };
+
 function finalize(
   value: unknown,
   old?: StateValue,
-  finalizer = new Finalizer(new Drafts(new HiddenNames([])), Number.POSITIVE_INFINITY),
+  finalizer = new Finalizer(new Drafts(new HiddenNames([]), new LoadedObjects()), UNBOUNDED),
 ): StateValue {
   try {
     return finalizer.finalize(value, old);
   } catch (cause) {
-    throw cause instanceof NotJson ? new InvalidState(cause) : cause;
+    throw cause instanceof InvalidValue ? new InvalidState(cause) : cause;
   }
 }
 

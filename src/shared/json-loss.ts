@@ -1,0 +1,50 @@
+/** The rule for every value that leaves the application's code, on the server and in the client: JSON must not drop its content. */
+
+/**
+ * Names what JSON would drop of one value, such as `a Map`, without looking at its fields. Undefined: nothing.
+ *
+ * `written` is the result of the value's `toJSON`, or else the value. An object may leave out a field that is undefined or a method, but
+ * any other place would get `null` for it.
+ */
+export function lossOf(value: unknown, written: unknown, isField: boolean): string | undefined {
+  // The invalid dates of Luxon, Day.js and Moment behave like the built-in one.
+  if (written === null) return Number.isNaN(value?.valueOf?.()) ? "an invalid date" : undefined;
+
+  const type = typeof written;
+  if (type === "number") return Number.isFinite(written) ? undefined : `${written}`;
+  if (written === undefined || type === "function") return isField ? undefined : kindOf(written);
+  if (type === "symbol" || type === "bigint") return kindOf(written);
+  return type === "object" && hidesContent(written) ? kindOf(written) : undefined;
+}
+
+function hidesContent(object: { readonly then?: unknown; readonly [Symbol.toStringTag]?: string }): boolean {
+  if (Array.isArray(object)) return false;
+
+  // A built-in object hides its content even if someone has added a field, as upload libraries do with a `File`.
+  const tag = object[Symbol.toStringTag];
+  if (typeof object.then === "function" || (tag !== undefined && tag in globalThis)) return true;
+
+  // JSON unwraps a boxed number or boolean.
+  if (object instanceof Number || object instanceof Boolean) return false;
+  return Object.keys(object).length === 0 && hasMembers(Object.getPrototypeOf(object));
+}
+
+/** An instance with methods or getters but no fields keeps its content where JSON can't see it. */
+function hasMembers(prototype: object | null): boolean {
+  const parent = prototype && Object.getPrototypeOf(prototype);
+  if (!parent) return false;
+
+  return Reflect.ownKeys(prototype).some((key) => key !== "constructor") || hasMembers(parent);
+}
+
+function kindOf(value: unknown): string {
+  if (value === undefined) return "undefined";
+
+  const { then, constructor: type, [Symbol.toStringTag]: tag = type?.name } = Object(value);
+  return typeof then === "function" ? "a promise" : `of type ${tag}`;
+}
+
+export function describeLoss(field: string, loss: string): string {
+  const fix = loss === "a promise" ? "await it first" : "use plain data, or bytes as the whole payload";
+  return `${field} is ${loss}, which JSON cannot carry: ${fix}`;
+}

@@ -1,0 +1,244 @@
+/**
+ * Each value of the application passes `toSendable` before it becomes JSON for a client, the store or the HTTP API.
+ *
+ * A small push can make a handler put the same list into a thousand places, whose text would exhaust the heap. So the walk also weighs the
+ * value, and stops at a limit. The weight is an estimate of the JSON's length: `VALUE_WEIGHT` for each value, plus its keys and strings.
+ */
+
+import { put } from "./json.js";
+import { isError, publicPartOf } from "./json-errors.js";
+import { describeLoss, lossOf } from "./json-loss.js";
+
+export const VALUE_WEIGHT = 8;
+export const WEIGHT_MAX = 32_000_000;
+
+/** An escape such as `\u0001` has this many characters. A value weighs at most this much for each byte of its JSON, too. */
+export const WEIGHT_PER_BYTE_MAX = 6;
+
+/** The quick check doesn't look for escapes, so it's only good for a value that would fit even if it had nothing else. */
+const QUICK_WEIGHT_MAX = WEIGHT_MAX / WEIGHT_PER_BYTE_MAX;
+
+/** A deeper value may contain itself, so the quick check gives up. */
+const QUICK_DEPTH_MAX = 32;
+
+const GIVEN_UP = Number.POSITIVE_INFINITY;
+
+/** The keys and indexes that lead to a value. */
+type Path = readonly (string | number)[];
+
+/** `payload.cards[0].due` */
+function fieldAt(root: string, path: Path): string {
+  return root + path.map((step) => (typeof step === "number" ? `[${step}]` : `.${step}`)).join("");
+}
+
+/** JSON would drop the content of a value. */
+export class LossyValue extends TypeError {
+  readonly field: string;
+  /** For the log, because any key may have come from a payload. The stack has this message too. */
+  readonly messageWithoutKeys: string;
+
+  constructor(root: string, path: Path, loss: string) {
+    const hidden = path.map((step) => (typeof step === "number" ? step : "*"));
+    super(describeLoss(fieldAt(root, hidden), loss));
+
+    this.messageWithoutKeys = this.message;
+    this.stack = `${this.stack}`;
+    this.field = fieldAt(root, path);
+    this.message = describeLoss(this.field, loss);
+  }
+}
+
+export class TooLarge extends RangeError {
+  constructor(root: string) {
+    super(`${root} is too large: send less, or send it as bytes`);
+  }
+}
+
+export interface SendOptions {
+  /** What errors call the value. Default: `payload`. */
+  readonly root?: string;
+  /** Default: `WEIGHT_MAX`. */
+  readonly weightMax?: number;
+  /** For a value that must be sent anyway. It's called for the first loss. Default: throws the error. */
+  readonly onLoss?: ((error: LossyValue) => void) | undefined;
+}
+
+/**
+ * A value with the same JSON, except that each error has only its message and a string `code`. It's the value itself if nothing has to
+ * change. Throws `LossyValue` and `TooLarge`, and a `TypeError` if the value contains itself.
+ */
+export function toSendable(value: unknown, options?: SendOptions): unknown {
+  const isHarmless = addWeight(0, value, 0) <= (options?.weightMax ?? WEIGHT_MAX);
+  return isHarmless ? value : new Conversion(options).convert(value, "");
+}
+
+/**
+ * Returns the sum with a value's weight, or `GIVEN_UP` unless JSON can write the value as it is. Nearly all payloads end here, so this does
+ * as little as it can. A replacer would double the time of `JSON.stringify`.
+ */
+function addWeight(sum: number, value: unknown, depth: number): number {
+  if (typeof value === "string") return sum + VALUE_WEIGHT + value.length;
+  if (typeof value === "number") return Number.isFinite(value) ? sum + VALUE_WEIGHT : GIVEN_UP;
+  if (typeof value === "boolean" || value === null) return sum + VALUE_WEIGHT;
+  if (typeof value !== "object" || depth === QUICK_DEPTH_MAX) return GIVEN_UP;
+
+  let total = sum + VALUE_WEIGHT;
+
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length && total <= QUICK_WEIGHT_MAX; index++)
+      total = addWeight(total, value[index], depth + 1);
+    return total > QUICK_WEIGHT_MAX || "toJSON" in value ? GIVEN_UP : total;
+  }
+
+  if (hasToJson(value)) return isValidDate(value) ? total + DATE_LENGTH : GIVEN_UP;
+
+  if (value.constructor === Object) {
+    // Twice as fast as `Object.keys`, but it would call the enumerable getters of a class.
+    for (const key in value) total = addField(total, value, key, depth);
+  } else {
+    if (isError(value) || Symbol.toStringTag in value || "then" in value) return GIVEN_UP;
+    for (const key of Object.keys(value)) total = addField(total, value, key, depth);
+  }
+
+  const isEmpty = total === sum + VALUE_WEIGHT;
+  return total > QUICK_WEIGHT_MAX || (isEmpty && lossOf(value, value, true) !== undefined) ? GIVEN_UP : total;
+}
+
+function addField(sum: number, object: object, key: string, depth: number): number {
+  if (sum > QUICK_WEIGHT_MAX) return GIVEN_UP;
+
+  // The object has this key. `Reflect.get` needs no cast, but is slower.
+  const field: unknown = object[key as keyof object];
+  return field === undefined ? sum + VALUE_WEIGHT : addWeight(sum + key.length, field, depth + 1);
+}
+
+const DATE_LENGTH = "2000-01-01T00:00:00.000Z".length;
+
+function isValidDate(value: { toJSON(key: string): unknown }): boolean {
+  return value.toJSON === Date.prototype.toJSON && value instanceof Date && !Number.isNaN(value.getTime());
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+function hasToJson(value: { readonly toJSON?: unknown }): value is { toJSON(key: string): unknown } {
+  return typeof value.toJSON === "function";
+}
+
+/** Takes the steps of `JSON.stringify`, and copies only the lists and objects in which something changes. */
+class Conversion {
+  readonly #root: string;
+  readonly #weightMax: number;
+  readonly #onLoss: SendOptions["onLoss"];
+  /** The lists and objects around the current value, each with its own key. */
+  readonly #parents = new Map<object, string | number>();
+  #weight = 0;
+  #hasLoss = false;
+
+  constructor({ root = "payload", weightMax = WEIGHT_MAX, onLoss }: SendOptions = {}) {
+    this.#root = root;
+    this.#weightMax = weightMax;
+    this.#onLoss = onLoss;
+  }
+
+  convert(value: unknown, key: string | number): unknown {
+    if (typeof value === "string") return this.#weigh(value, VALUE_WEIGHT + lengthInJson(value));
+
+    const written = isError(value) ? value : jsonOf(value, key);
+    const isNested = this.#parents.size > 0;
+    if (isError(written)) {
+      const part = publicPartOf(written, key, isNested);
+      return this.#weigh(part, JSON.stringify(part).length);
+    }
+
+    const loss = lossOf(value, written, isNested && typeof key === "string");
+    if (loss !== undefined) this.#lose(written, key, loss);
+
+    if (typeof written === "string") return this.convert(written, key);
+    if (!isObject(written)) return this.#weigh(written, VALUE_WEIGHT);
+
+    // The rows of an ORM come this way.
+    const sum = written === value || hasToJson(written) ? GIVEN_UP : addWeight(this.#weight, written, 0);
+    return sum === GIVEN_UP ? this.#convertContainer(written, key) : this.#weigh(written, sum - this.#weight);
+  }
+
+  #convertContainer(container: object, key: string | number): object {
+    if (this.#parents.has(container)) throw new TypeError("it has a circular structure");
+    this.#weigh(container, VALUE_WEIGHT);
+
+    this.#parents.set(container, key);
+    const converted = Array.isArray(container)
+      ? this.#convertItems(container)
+      : this.#convertFields(container);
+    this.#parents.delete(container);
+    if (!hasToJson(converted)) return converted;
+
+    // JSON calls `toJSON` only once, so the result's own must not run later.
+    return Array.isArray(converted) ? [...converted] : { ...converted, toJSON: undefined };
+  }
+
+  #convertItems(list: readonly unknown[]): object {
+    let copy: unknown[] | undefined;
+
+    for (let index = 0; index < list.length; index++) {
+      const item = list[index];
+      const converted = this.convert(item, index);
+      if (Object.is(converted, item)) continue;
+
+      copy ??= [...list];
+      copy[index] = converted;
+    }
+    return copy ?? list;
+  }
+
+  #convertFields(object: object): object {
+    let copy: object | undefined;
+
+    for (const key of Object.keys(object)) {
+      // As above, the object has this key.
+      const field: unknown = object[key as keyof object];
+      const converted = this.convert(field, this.#weigh(key, lengthInJson(key)));
+      if (Object.is(converted, field)) continue;
+
+      copy ??= { ...object };
+      put(copy, key, converted);
+    }
+    return copy ?? object;
+  }
+
+  #weigh<Value>(value: Value, weight: number): Value {
+    this.#weight += weight;
+    if (this.#weight > this.#weightMax) throw new TooLarge(this.#root);
+    return value;
+  }
+
+  #lose(value: unknown, key: string | number, loss: string): void {
+    // The error says what is wrong. An unhandled rejection would end the process.
+    if (value instanceof Promise) value.catch(() => {});
+    if (this.#hasLoss) return;
+
+    this.#hasLoss = true;
+    const error = new LossyValue(this.#root, [...this.#parents.values(), key].slice(1), loss);
+    if (this.#onLoss === undefined) throw error;
+    this.#onLoss(error);
+  }
+}
+
+/** Applications often give `BigInt` a `toJSON`. */
+function jsonOf(value: unknown, key: string | number): unknown {
+  const mayHaveOne = isObject(value) || typeof value === "bigint" || typeof value === "function";
+  const object = mayHaveOne ? Object(value) : undefined;
+  return object !== undefined && hasToJson(object) ? object.toJSON.call(value, String(key)) : value;
+}
+
+/** An upper bound, which takes each control character and surrogate for an escape. */
+function lengthInJson(text: string): number {
+  let length = text.length;
+
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    if (code < 0x20 || (code & 0xf800) === 0xd800) length += WEIGHT_PER_BYTE_MAX - 1;
+  }
+  return length;
+}
