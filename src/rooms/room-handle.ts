@@ -7,26 +7,16 @@ import type { CallOptions, RoomHandle } from "./room-types.js";
 /** Maximum characters of the id of a call, because the store keeps it with the reply. */
 const ID_LENGTH_MAX = 200;
 
-const topics = new WeakMap<object, string>();
-
-/** Undefined for an object that `endpoint.room` didn't return, such as a wrapper. */
-export function topicOfRoom(handle: object): string | undefined {
-  return topics.get(handle);
-}
-
 /** What `endpoint.room` returns. Throws `room_unknown` if no channel with state has the topic. */
 export function roomHandle(rooms: NodeRooms | undefined, topic: string): RoomHandle {
   if (rooms?.routes.find(topic) === undefined) throw unknownRoom(topic);
 
-  const handle: RoomHandle = {
+  return {
     call: (action, payload, options) =>
       callPromise(call(rooms, topic, action, payload, options), { topic, action }, rooms.context.logger),
 
     state: () => rooms.state(topic),
   };
-
-  topics.set(handle, topic);
-  return handle;
 }
 
 async function call(

@@ -3,17 +3,16 @@
 import * as Y from "yjs";
 import { RefusalError } from "../channels/delivery/refusal.js";
 import { failures } from "../rooms/failures.js";
-import { topicOfRoom } from "../rooms/room-handle.js";
 import type { RoomHandle } from "../rooms/room-types.js";
 import { SimurghError } from "../shared/errors.js";
 import { pause } from "../shared/pause.js";
-import { type Reply, requireSync } from "../shared/result.js";
+import { Reply, requireSync } from "../shared/result.js";
 import { systemClock } from "../system/clock.js";
 import { checkUpdate } from "./check-update.js";
-import { newClientId, returnClientId, takeClientId } from "./client-ids.js";
 import type { StoredUpdates } from "./document-state.js";
+import { baseOf, type EditBase } from "./edit-base.js";
 import { docOf, isStoredDocument, toBase64 } from "./protocol.js";
-import { actions, storeUpdate } from "./updates.js";
+import { actions, type Edit, storeUpdate } from "./updates.js";
 
 /** As long as a client retries its push. */
 const RETRY_FOR_MS = 60_000;
@@ -31,12 +30,11 @@ const RETRY_AFTER_MS = 1_000;
  * ```
  */
 export async function readDocument(room: { state(): Promise<unknown> }): Promise<Y.Doc | undefined> {
-  const stored = await readUpdates(room);
+  const stored = updatesOf(await room.state());
   return stored && docOf(stored);
 }
 
-async function readUpdates(room: { state(): Promise<unknown> }): Promise<StoredUpdates | undefined> {
-  const state = await room.state();
+function updatesOf(state: unknown): StoredUpdates | undefined {
   if (state === undefined || isStoredDocument(state)) return state;
 
   throw new TypeError("readDocument requires a room whose channel uses withDocument");
@@ -62,60 +60,41 @@ export async function editDocument<Result>(
   const handle = room as RoomHandle; // The type of a document's room leaves its actions out.
 
   requireOk(await retrying(() => handle.call(actions.open, {})));
-  const before = await readUpdates(room);
-  if (before === undefined) throw failure(failures.notFound);
+  const stored = await read(handle);
 
-  const doc = docOf(before);
-  const topic = topicOfRoom(room);
-  const id = takeClientId(topic, doc);
-  const firstClock = Y.getState(doc.store, id);
-  doc.clientID = id;
-  const { result, update } = record(doc, change);
+  // The copy keeps its own client id, because applications take an id for one author.
+  const doc = docOf(stored);
+  const base = baseOf(stored, doc);
+  const { result, update } = await record(doc, change);
 
-  // The application may keep the copy, and edit it again.
-  doc.clientID = newClientId();
-  const clock = Y.getState(doc.store, id);
-
-  await store(handle, update);
-
-  // If the store was rolled back meanwhile, the update waits for the id's earlier edits, and nobody sees it.
-  const buildsOnId = firstClock > 0 && clock > firstClock;
-  if (buildsOnId && (await hasLostEdits(room, before, id, firstClock))) throw failure(failures.unavailable);
-
-  returnClientId(topic, id, clock);
+  await store(handle, update, base);
   return result;
 }
 
-async function store(room: RoomHandle, update: Uint8Array): Promise<void> {
+async function read(room: RoomHandle): Promise<StoredUpdates> {
+  const reply = await retrying(async () => new Reply("ok", { state: await room.state() }));
+  requireOk(reply);
+
+  const stored = updatesOf(Object(reply.response).state);
+  if (stored === undefined) throw failure(failures.notFound);
+  return stored;
+}
+
+async function store(room: RoomHandle, update: Uint8Array, base: EditBase): Promise<void> {
   const checked = checkUpdate(toBase64(update));
   if (checked === undefined) return;
 
-  // Another room in this topic may have other content, on which the update could not build.
+  // An erased document must not come back.
   const only = "existing";
-  requireOk(await storeUpdate(checked, (edit) => retrying(() => room.call(actions.append, edit, { only }))));
+  const append = (edit: Edit) => retrying(() => room.call(actions.append, { ...edit, base }, { only }));
+  requireOk(await storeUpdate(checked, append));
 }
 
-/** Whether the room now lacks edits of `id` before `clock`, which it had in `before`. */
-async function hasLostEdits(
-  room: { state(): Promise<unknown> },
-  before: StoredUpdates,
-  id: number,
-  clock: number,
-): Promise<boolean> {
-  // A failed read is no reason to doubt the store's confirmation.
-  const now = await readUpdates(room).catch(() => undefined);
-  if (now === undefined) return false;
-
-  // Most calls only extend the lists, which saves decoding the document again.
-  const isExtended = (list: keyof StoredUpdates) =>
-    before[list].every((item, index) => item === now[list][index]);
-  if (isExtended("merged") && isExtended("updates")) return false;
-
-  return Y.getState(docOf(now).store, id) < clock;
-}
-
-/** Throws for a change that its update would not contain. */
-function record<Result>(doc: Y.Doc, change: (doc: Y.Doc) => Result): { result: Result; update: Uint8Array } {
+/** Rejects for a change that its update would not contain. */
+async function record<Result>(
+  doc: Y.Doc,
+  change: (doc: Y.Doc) => Result,
+): Promise<{ result: Result; update: Uint8Array }> {
   const hasGaps = (): boolean => doc.store.pendingStructs !== null || doc.store.pendingDs !== null;
   const hadGaps = hasGaps();
 
@@ -123,6 +102,10 @@ function record<Result>(doc: Y.Doc, change: (doc: Y.Doc) => Result): { result: R
   const updates: Uint8Array[] = [];
   doc.on("update", (update: Uint8Array) => updates.push(update));
   const result = doc.transact(() => requireSync("the function passed to editDocument", change(doc)));
+
+  // Yjs's `PermanentUserData` listens to this event, and records who has deleted something in a timer.
+  const hasDeleted = () => updates.some((update) => Y.decodeUpdate(update).ds.clients.size > 0);
+  if (doc._observers.has("afterTransaction") && hasDeleted()) await pause(systemClock, 1);
 
   if (hasGaps() && !hadGaps)
     throw new TypeError("editDocument cannot store an update that builds on edits which the document lacks");
@@ -150,9 +133,11 @@ async function retrying(call: () => Promise<Reply>): Promise<Reply> {
   }
 }
 
-function refusalOf(cause: unknown): Reply {
-  if (cause instanceof RefusalError) return cause.refusal;
-  throw cause;
+/** The reply behind a rejection of `call` or `state`. */
+function refusalOf(error: unknown): Reply {
+  if (error instanceof RefusalError) return error.refusal;
+  if (error instanceof SimurghError && error.cause instanceof Reply) return error.cause;
+  throw error;
 }
 
 /** By its reason, because the reply may have come from another node. */

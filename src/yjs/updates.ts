@@ -6,6 +6,7 @@ import { error, type Reply } from "../shared/result.js";
 import type { CheckedUpdate } from "./check-update.js";
 import { documentBytesMax, heapBytesOf } from "./decoded-size.js";
 import { append, compact, type DocumentState, type StoredUpdates } from "./document-state.js";
+import { containsBase, type EditBase } from "./edit-base.js";
 import { docOf } from "./protocol.js";
 import { schedulePurge } from "./purges.js";
 
@@ -13,9 +14,14 @@ import { schedulePurge } from "./purges.js";
 export const actions = { append: "doc_append", open: "doc_open" } as const;
 
 /** The payload of `actions.append`. */
-export type Edit = CheckedUpdate & { readonly mustCompact: boolean };
+export type Edit = CheckedUpdate & {
+  readonly mustCompact: boolean;
+  /** Missing in the edit of a client, which sends whatever the room lacks. */
+  readonly base?: EditBase;
+};
 
 const tooLarge = error({ reason: "document too large" });
+const replaced = error({ reason: "document replaced" });
 
 export async function storeUpdate(
   checked: CheckedUpdate,
@@ -35,12 +41,14 @@ function isTooLarge({ response }: Reply): boolean {
   return Object(response).reason === "state too large";
 }
 
-/** Returns a refusal if the document would take too much memory. The action must return it, which undoes the changes. */
+/** Returns a refusal if the document was replaced, or would take too much memory. The action must return it, which undoes the changes. */
 export function appendEdit(
   room: Room<DocumentState, object>,
-  { update, deletedLength, heapBytes, mustCompact }: Edit,
+  { update, deletedLength, heapBytes, mustCompact, base }: Edit,
 ): Reply | undefined {
   const { state } = room;
+  if (base !== undefined && !containsBase(state, base)) return replaced;
+
   const estimate = state.heapBytes ?? heapBytesOf(docOf(state));
   const stateBefore = rememberUpdates(state);
   state.heapBytes = estimate + heapBytes;

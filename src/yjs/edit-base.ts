@@ -1,0 +1,38 @@
+/**
+ * The document on which a change of `editDocument` builds. An import, a set or a restore can replace it before the change arrives. Yjs
+ * would then apply the parts of the change that still fit, and hide the others.
+ */
+
+import { createHash } from "node:crypto";
+import * as Y from "yjs";
+import type { StoredUpdates } from "./document-state.js";
+import { docOf, fromBase64, toBase64 } from "./protocol.js";
+
+export interface EditBase {
+  /** In base64. */
+  readonly stateVector: string;
+  /** The lengths of the stored lists, and a hash of their content. */
+  readonly lengths: { readonly merged: number; readonly updates: number };
+  readonly hash: string;
+}
+
+/** `doc` is the decoded form of `stored`, without changes. */
+export function baseOf(stored: StoredUpdates, doc: Y.Doc): EditBase {
+  const lengths = { merged: stored.merged.length, updates: stored.updates.length };
+  return { stateVector: toBase64(Y.encodeStateVector(doc)), lengths, hash: hashOf(stored, lengths) };
+}
+
+/** Whether the document has all edits that `base` had. */
+export function containsBase(stored: StoredUpdates, base: EditBase): boolean {
+  // Most edits only extend the lists, which saves decoding the document.
+  if (hashOf(stored, base.lengths) === base.hash) return true;
+
+  const { store } = docOf(stored);
+  const clocks = Y.decodeStateVector(fromBase64(base.stateVector));
+  return [...clocks].every(([client, clock]) => Y.getState(store, client) >= clock);
+}
+
+function hashOf({ merged, updates }: StoredUpdates, lengths: EditBase["lengths"]): string {
+  const beginnings = [merged.slice(0, lengths.merged), updates.slice(0, lengths.updates)];
+  return createHash("sha256").update(beginnings.join(";")).digest("base64");
+}
