@@ -2,6 +2,7 @@
 
 import { requireExactJson } from "../rooms/admin/exact-json.js";
 import { exportPage } from "../rooms/admin/export.js";
+import { NO_ROOMS_LINE } from "../rooms/admin/export-format.js";
 import { invalidInput, requireText, requireWhole } from "../rooms/admin/input-checks.js";
 import { roomNotFound } from "../rooms/admin/set-state.js";
 import { adminHostOf, storedRoomsOf } from "../rooms/admin/stored-rooms.js";
@@ -78,7 +79,10 @@ async function exportLines(call: Call): Promise<HttpAnswer> {
   const { rooms, revocations, cursor, unreadable } = page;
 
   const lines = [...rooms.map(({ line }) => line), ...revocations].join("");
-  return json(200, { lines, cursor, unreadable });
+
+  // A caller may import each page by itself.
+  const hasNoRooms = lines === "" && unreadable.length === 0;
+  return json(200, { lines: hasNoRooms ? NO_ROOMS_LINE : lines, cursor, unreadable });
 }
 
 async function importLines(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {

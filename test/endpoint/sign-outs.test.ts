@@ -859,7 +859,7 @@ describe("a revocation survives", () => {
     const all = await exportOf(from);
 
     expect(all).toContain("user:ada");
-    expect(await exportOf(from, "game:*")).toBe("");
+    expect(await exportOf(from, "game:*")).not.toContain("revocations");
     expect((await to.request("rooms/import?pattern=game:1", all, `${KEY}-of-one-game`)).status).toBe(200);
     expect(await to.endpoint.storedRooms.import(all, { pattern: "game:*" })).not.toHaveProperty(
       "revocations",

@@ -3,6 +3,7 @@ import { allActions } from "../../src/http-api/caller.js";
 import { socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { expectDocumented } from "../support/manual/api-document.js";
+import { blankInputs } from "../support/rooms/blank-inputs.js";
 import { auction } from "../support/rooms/room-apps.js";
 import { unreliableStore } from "../support/stores/unreliable-store.js";
 
@@ -48,7 +49,8 @@ describe("stored rooms in the HTTP API", () => {
     /** Returns the status with the code of the error, or with the body. */
     async function request(command: string, sent?: object | string, bearer = keys.operator) {
       const [method, path] = [sent === undefined ? "GET" : "POST", `rooms/${command}`];
-      const body = typeof sent === "object" ? JSON.stringify(sent) : (sent ?? null);
+      const text = typeof sent === "object" ? JSON.stringify(sent) : (sent ?? null);
+      const body = Buffer.isBuffer(sent) ? new Uint8Array(sent) : text;
       const headers = { authorization: `Bearer ${bearer}` };
       const response = await fetch(`http://127.0.0.1:${port}/api/${path}`, { method, body, headers });
 
@@ -78,6 +80,25 @@ describe("stored rooms in the HTTP API", () => {
     ]);
     expect(await request("show/auction:a1")).toMatchObject([200, { state }]);
     expect(await request("list?limit=x")).toEqual([400, "room_input_invalid"]);
+  });
+
+  it.each(Object.entries(blankInputs))("refuses to import %s", async (_input, bytes) => {
+    const { request } = await open();
+
+    for (const query of ["", "?replace=true", "?pattern=auction:*"])
+      expect(await request(`import${query}`, bytes)).toEqual([400, "room_input_invalid"]);
+  });
+
+  it("imports a page without rooms, alone or among others", async () => {
+    const { request } = await open();
+    const [, empty] = await request("export?pattern=auction:none*");
+    const [, full] = await request("export");
+
+    expect(await request("import", empty.lines)).toMatchObject([200, { imported: 0, skipped: 0, failed: 0 }]);
+    expect(await request("import", empty.lines + full.lines + empty.lines)).toMatchObject([
+      200,
+      { skipped: 2 },
+    ]);
   });
 
   it("refuses to set a number that it would round", async () => {

@@ -12,6 +12,7 @@ import { postAdminRequest } from "../../src/rooms/admin/admin-requests.js";
 import { parseLine } from "../../src/rooms/admin/export-format.js";
 import { Ids } from "../../src/rooms/room-context.js";
 import { systemRandom } from "../../src/system/random.js";
+import { blankInputs } from "../support/rooms/blank-inputs.js";
 import { stateAt } from "../support/rooms/room-calls.js";
 import {
   forEver,
@@ -232,7 +233,11 @@ describe("a room whose record is cut", () => {
     for (let n = 0; n < 25; n++) await store.write(writeAfter(undefined, { room: `room:${n}`, record: "{" }));
     const node = await cluster().start(notes());
 
-    await expect(on(node, exported)).rejects.toThrow(/lacks 25 .*(\n.*is damaged.*){20}$/);
+    const lines: string[] = [];
+    await expect(on(node, (rooms) => exported(rooms, lines))).rejects.toThrow(
+      /lacks 25 .*(\n.*is damaged.*){20}$/,
+    );
+    expect(lines).toEqual([]);
   });
 
   it.each<[string, (rooms: StoredRooms) => Promise<unknown>]>([
@@ -590,7 +595,33 @@ describe("export and import", () => {
 
     const { failures } = await on(node, (rooms) => rooms.import(input));
     expect(failures).toEqual([{ line: 1, reason: expect.stringContaining(reason) }]);
-    expect(await on(node, exported)).toEqual([]);
+    expect((await on(node, (rooms) => rooms.list())).rooms).toEqual([]);
+  });
+
+  it.each([...Object.entries(blankInputs), ["no pieces", []]])(
+    "refuse an input of %s",
+    async (_name, input) => {
+      const node = await cluster().start(notes());
+
+      await expect(on(node, (rooms) => rooms.import(input))).rejects.toMatchObject({
+        code: "room_input_invalid",
+        message: expect.stringContaining("the input is empty"),
+      });
+    },
+  );
+
+  it("write a line for no rooms only if they have no other, and import it", async () => {
+    const node = await cluster().start(notes());
+
+    const lines = await on(node, exported);
+    expect(lines).toEqual(['{"format":2,"rooms":0}\n']);
+    expect(await on(node, (rooms) => rooms.import(lines))).toMatchObject({ imported: 0, failed: 0 });
+
+    // The last page is empty.
+    const rooms = Array.from({ length: 100 }, (_, index) => line(`room:${index}`));
+    await on(node, (stored) => stored.import([...rooms, line("room:erased")].join("\n")));
+    await on(node, (stored) => stored.erase("room:erased"));
+    expect(await on(node, exported)).toEqual(rooms.map(() => expect.stringContaining('"topic"')));
   });
 
   it("take other spellings of a number, and any text in a string", async () => {

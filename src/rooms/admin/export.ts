@@ -1,6 +1,6 @@
 import { isStoreRefusal, plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
-import { lineOf, lineOfRevocations } from "./export-format.js";
+import { lineOf, lineOfRevocations, NO_ROOMS_LINE } from "./export-format.js";
 import { readRevocations } from "./revocations.js";
 import { readPage } from "./room-pages.js";
 import type { RoomPage } from "./stored-rooms-types.js";
@@ -42,6 +42,7 @@ export async function* exportRooms(host: AdminHost, pattern: string): AsyncItera
   // A store may list a room twice.
   const exported = new Set<string>();
   const unreadable: string[] = [];
+  let hasLines = false;
   let cursor: string | undefined;
 
   do {
@@ -51,12 +52,15 @@ export async function* exportRooms(host: AdminHost, pattern: string): AsyncItera
       exported.add(name);
     }
     yield* page.revocations;
+    hasLines ||= page.rooms.length + page.revocations.length > 0;
 
     unreadable.push(...page.unreadable);
     cursor = page.cursor ?? undefined;
   } while (cursor !== undefined);
 
-  if (unreadable.length === 0) return;
-  const summary = `the export lacks ${unreadable.length} of the rooms, but contains all the others`;
-  throw new SimurghError("store_refused", [summary, ...unreadable.slice(0, NAMED_MAX)].join("\n  "));
+  if (unreadable.length > 0) {
+    const summary = `the export lacks ${unreadable.length} of the rooms, but contains all the others`;
+    throw new SimurghError("store_refused", [summary, ...unreadable.slice(0, NAMED_MAX)].join("\n  "));
+  }
+  if (!hasLines) yield NO_ROOMS_LINE;
 }

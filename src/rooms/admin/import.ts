@@ -11,7 +11,7 @@ import { finalTaskRoomsOf } from "../storage/final-task-rooms.js";
 import { RoomStorage } from "../storage/room-storage.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { type ImportedRoom, parseLine } from "./export-format.js";
-import { requirePattern } from "./input-checks.js";
+import { invalidInput, requirePattern } from "./input-checks.js";
 import { commitAsOperator, firstRecord, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
 import { storeRevocations } from "./revocations.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
@@ -20,6 +20,10 @@ import type { ImportInput, ImportOptions, ImportResult } from "./stored-rooms-ty
 
 /** Maximum failed lines that a result names, and maximum skipped rooms. */
 const NAMED_MAX = 100;
+
+const EMPTY_INPUT =
+  "the input is empty, so the export that wrote it may have failed: export again, or use another backup. " +
+  "If Simurgh 0.7 or earlier exported no rooms, there is nothing to import";
 
 /**
  * One run of an import. Each room becomes a new instance. An export has no log, so a push that a client retries could not be deduplicated:
@@ -35,6 +39,7 @@ export class Import {
   readonly #skippedTopics: string[] = [];
   /** The rooms that are written next, by name. */
   readonly #batch = new Map<string, { readonly line: number; readonly room: ImportedRoom }>();
+  #hasText = false;
 
   constructor(host: AdminHost, options: ImportOptions) {
     this.#host = host;
@@ -63,6 +68,8 @@ export class Import {
       this.#batch.set(room.name, { line, room });
     }
 
+    if (!this.#hasText && this.#counts.failed === 0) throw invalidInput(EMPTY_INPUT);
+
     await this.#writeBatch(nowMs());
     return this.#result;
   }
@@ -82,7 +89,10 @@ export class Import {
   #parse(line: number, bytes: Buffer, nowMs: number): ImportedRoom | Revocations | undefined {
     try {
       const text = textOf(bytes);
-      return text === "" ? undefined : parseLine(text, nowMs);
+      if (text === "") return undefined;
+
+      this.#hasText = true;
+      return parseLine(text, nowMs);
     } catch (cause) {
       this.#fail(line, cause);
       return undefined;

@@ -11,10 +11,10 @@ export interface StoredRooms {
   show(topic: string): Promise<RoomDetails | undefined>;
   /**
    * JSON Lines: one line for each room, with its line feed. An export of all rooms ends with lines that have `revocations` and no
-   * `topic`. If some rooms cannot be read, it throws after all others.
+   * `topic`. An export that would be empty has one line with `"rooms": 0`. If some rooms cannot be read, it throws after all others.
    */
   export(pattern?: string): AsyncIterable<string>;
-  /** Stores the rooms of an export, each as a whole, and adds its revocations. It can run again. */
+  /** Stores the rooms of an export, each as a whole, and adds its revocations. It can run again. Rejects if the input is empty. */
   import(input: ImportInput, options?: ImportOptions): Promise<ImportResult>;
   /** Replaces the state of a room, in a commit that its clients see. Rejects with `room_not_found` or `room_changed`. */
   set(topic: string, state: unknown, options?: SetStateOptions): Promise<{ readonly revision: number }>;

@@ -80,7 +80,7 @@ for (const store of lastingStores) {
           [store.variable]: source,
         });
         expect(some).toMatchObject({
-          stdout: "",
+          stdout: expect.not.stringContaining("revocations"),
           stderr: expect.stringContaining("revocations are not included"),
         });
       });

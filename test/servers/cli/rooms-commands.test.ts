@@ -1,4 +1,13 @@
-import { chownSync, readdirSync, readFileSync, truncateSync } from "node:fs";
+import {
+  chownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "simurgh/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -196,6 +205,28 @@ it("keeps a given-up task through a rollback to the last release, whose node run
 
   await run("erase notes:1");
   expect(await old.room("notes:1").state()).toBeUndefined();
+});
+
+it("fails to import an empty file, but imports an export of no rooms", async () => {
+  const { startNode, run, tryRun } = await startStore(available[0] ?? expect.fail("no store"));
+  await startNode();
+  const folder = mkdtempSync(join(tmpdir(), "simurgh-import-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "rooms.jsonl");
+  writeFileSync(file, "");
+
+  for (const failed of [await tryRun(`import ${file}`), await tryRun("import -", "\ufeff\r\n")])
+    expect(failed).toMatchObject({
+      code: 1,
+      stdout: "",
+      stderr: expect.stringContaining("the input is empty"),
+    });
+
+  for (const command of ["export", "export notes:*"]) {
+    const { stdout, stderr } = await tryRun(command);
+    expect(stderr).toBe("exported: 0\n");
+    expect(await run("import -", stdout)).toBe("imported: 0, skipped: 0, failed: 0\n");
+  }
 });
 
 it.each([0, 30])("exports the other rooms, and fails, if a file is cut to %i bytes", async (bytes) => {
