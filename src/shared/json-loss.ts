@@ -1,7 +1,7 @@
 /** The rule for every value that leaves the application's code, on the server and in the client: JSON must not drop its content. */
 
 /**
- * Names what JSON would drop of one value, such as `a Map`, without looking at its fields. Undefined: nothing.
+ * Names what JSON would drop of one value, such as `an invalid date`, without looking at its fields. Undefined: nothing.
  *
  * `written` is the result of the value's `toJSON`, or else the value. An object may leave out a field that is undefined or a method, but
  * any other place would get `null` for it.
@@ -41,10 +41,9 @@ function kindOf(value: unknown): string {
   if (value === undefined) return "undefined";
 
   const { then, constructor: type, [Symbol.toStringTag]: tag = type?.name } = Object(value);
-  return typeof then === "function" ? "a promise" : `of type ${tag}`;
+  return typeof then === "function" ? "a promise that needs an await" : `of type ${tag}`;
 }
 
 export function describeLoss(field: string, loss: string): string {
-  const fix = loss === "a promise" ? "await it first" : "use plain data, or bytes as the whole payload";
-  return `${field} is ${loss}, which JSON cannot carry: ${fix}`;
+  return `${field} is ${loss}, which JSON cannot carry: convert it first`;
 }

@@ -21,6 +21,9 @@ const QUICK_WEIGHT_MAX = WEIGHT_MAX / WEIGHT_PER_BYTE_MAX;
 /** A deeper value may contain itself, so the quick check gives up. */
 const QUICK_DEPTH_MAX = 32;
 
+/** V8 makes this free in a `for … in`, unlike `Object.hasOwn`. */
+const { hasOwnProperty: hasOwn } = Object.prototype;
+
 const GIVEN_UP = Number.POSITIVE_INFINITY;
 
 /** The keys and indexes that lead to a value. */
@@ -93,8 +96,8 @@ function addWeight(sum: number, value: unknown, depth: number): number {
   if (hasToJson(value)) return isValidDate(value) ? total + DATE_LENGTH : GIVEN_UP;
 
   if (value.constructor === Object) {
-    // Twice as fast as `Object.keys`, but it would call the enumerable getters of a class.
-    for (const key in value) total = addField(total, value, key, depth);
+    // Twice as fast as `Object.keys`.
+    for (const key in value) if (hasOwn.call(value, key)) total = addField(total, value, key, depth);
   } else {
     if (isError(value) || Symbol.toStringTag in value || "then" in value) return GIVEN_UP;
     for (const key of Object.keys(value)) total = addField(total, value, key, depth);

@@ -9,6 +9,7 @@ import { pause } from "../shared/pause.js";
 import { Reply, requireSync } from "../shared/result.js";
 import { systemClock } from "../system/clock.js";
 import { checkUpdate } from "./check-update.js";
+import { newClientId, returnClientId, takeClientId } from "./client-ids.js";
 import type { StoredUpdates } from "./document-state.js";
 import { baseOf, type EditBase } from "./edit-base.js";
 import { docOf, isStoredDocument, toBase64 } from "./protocol.js";
@@ -40,6 +41,12 @@ function updatesOf(state: unknown): StoredUpdates | undefined {
   throw new TypeError("readDocument requires a room whose channel uses withDocument");
 }
 
+/** The options of `editDocument`. */
+export interface EditOptions {
+  /** Calls with the same author may share a `clientID`, so that frequent edits don't grow the document. Default: an id for each call. */
+  readonly author?: string;
+}
+
 /**
  * Calls `change` once with a copy of the document, and resolves with its result when the changes are stored. They merge with edits that
  * others make meanwhile. A room that does not exist is created, with `load`. Rejects with `room_unavailable`.
@@ -56,18 +63,25 @@ function updatesOf(state: unknown): StoredUpdates | undefined {
 export async function editDocument<Result>(
   room: { state(): Promise<unknown>; call(...args: never[]): Promise<unknown> },
   change: (doc: Y.Doc) => Result,
+  { author }: EditOptions = {},
 ): Promise<Result> {
   const handle = room as RoomHandle; // The type of a document's room leaves its actions out.
 
   requireOk(await retrying(() => handle.call(actions.open, {})));
   const stored = await read(handle);
 
-  // The copy keeps its own client id, because applications take an id for one author.
   const doc = docOf(stored);
   const base = baseOf(stored, doc);
+  const id = takeClientId(author, doc);
+  doc.clientID = id;
   const { result, update } = await record(doc, change);
 
+  // The application may keep the copy, and edit it again.
+  doc.clientID = newClientId();
+  const clock = Y.getState(doc.store, id);
+
   await store(handle, update, base);
+  returnClientId(author, id, clock);
   return result;
 }
 

@@ -165,7 +165,7 @@ describe("a promise that was not awaited", () => {
         message: "channel crashed",
         fields: {
           topic: "room:1",
-          error: expect.stringMatching(/a promise.*: await it first/),
+          error: expect.stringMatching(/a promise.* await/),
         },
       },
     ]);

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { Pushes } from "../../src/client/pushes.js";
 import { type Client, connect } from "../../src/client.js";

@@ -65,6 +65,7 @@ const lost: Record<string, () => unknown> = {
   "a nested promise": () => [Promise.resolve(1)],
   "a query that wasn't awaited": () => [{ table: "cards", ["th" + "en"]() {} }],
   "an instance with only private fields": () => new Euro(),
+  "an object that only inherits": () => Object.create({ size: 1 }),
   "NaN in an instance": () => Object.assign(new Row(), { id: Number.NaN }),
   "a Set from toJSON": () => ({ toJSON: () => ({ tags: new Set([1]) }) }),
 };

@@ -22,8 +22,7 @@ import type { ImportInput, ImportOptions, ImportResult } from "./stored-rooms-ty
 const NAMED_MAX = 100;
 
 const EMPTY_INPUT =
-  "the input is empty, so the export that wrote it may have failed: export again, or use another backup. " +
-  "If Simurgh 0.7 or earlier exported no rooms, there is nothing to import";
+  "the input is empty, so the export that wrote it may have failed: export again, or use another backup";
 
 /**
  * One run of an import. Each room becomes a new instance. An export has no log, so a push that a client retries could not be deduplicated:
