@@ -111,6 +111,15 @@ export interface AttachedChannel extends FeedReader, Address {
   post(callback: () => MaybePromise<HandlerResult>): void;
   /** Like `post`, for a callback that holds a broadcast. If too many bytes wait already, the channel ends instead. */
   postBroadcast(broadcast: Broadcast, callback: () => MaybePromise<HandlerResult>): void;
+  /**
+   * Runs a callback that reads a broadcast from the history, within the running item. `laterBytes` of the replay wait for it. If too many
+   * bytes wait already, the channel ends instead.
+   */
+  replayBroadcast(
+    broadcast: Broadcast,
+    laterBytes: number,
+    callback: () => MaybePromise<HandlerResult>,
+  ): MaybePromise<HandlerResult>;
   /** Like `post`, but before the callbacks of `afterJoin`. Only in `onJoined`. */
   postFirst(callback: () => MaybePromise<HandlerResult>): void;
   /** Sends an event to the client. Throws `not_joined` before the reply to the join. */

@@ -17,6 +17,9 @@ const GRANTED_BYTES = 32_000;
 /** Of the memory of the process. */
 const MEMORY_SHARE = 1 / 8;
 
+/** From this share on, even a connection that holds nothing may lose a large broadcast. It leaves room for bursts to many users. */
+const BROADCASTS_SHARE = 1 / 5;
+
 /**
  * The shares of the process's memory that a copy of one message may take. Schemas and rooms make several copies, and other handlers may
  * make none.
@@ -36,6 +39,13 @@ interface Cost {
   /** Whether it stays within `SMALL_MESSAGE_BYTES`, even when it is parsed. */
   readonly isSmall: boolean;
   holds?: Set<Hold>;
+  /** For a broadcast: the account of the receiver that has held it first. */
+  receiver?: Account;
+}
+
+interface BroadcastCost extends Cost {
+  /** An estimate from the text. */
+  readonly parsedBytes: number;
 }
 
 interface Hold {
@@ -53,10 +63,10 @@ export class MessageMemory {
   readonly #memoryBytes: number;
   readonly #bytesMax: number;
   #bytes = 0;
-  /** By the connection. */
+  /** By the connection, and by the receiver of broadcasts. */
   readonly #accounts = new WeakMap<object, Account>();
   readonly #holds = new WeakMap<object, Hold>();
-  readonly #costs = new WeakMap<Broadcast, Cost>();
+  readonly #costs = new WeakMap<Broadcast, BroadcastCost>();
   /** A handler whose promise never settles releases nothing, although its message is collected in the end. */
   readonly #collected = new FinalizationRegistry<Hold>((hold) => this.#end(hold));
 
@@ -91,6 +101,26 @@ export class MessageMemory {
     return !this.takes(connection, "");
   }
 
+  /**
+   * Whether a broadcast may wait or be parsed, as far as the node's total goes. Many connections can fill a node with one broadcast each.
+   * `receiver` stands for the application's callbacks, such as a route. It's refused only while it holds other connections' broadcasts,
+   * so a hung service doesn't affect the callbacks that don't use it.
+   */
+  takesBroadcast(connection: object, receiver: object, broadcast: Broadcast): boolean {
+    if (this.#bytes < this.#memoryBytes * BROADCASTS_SHARE) return true;
+
+    const cost = this.#costOf(broadcast);
+    const isHeld = Boolean(cost.holds?.size);
+    if (isHeld && broadcast.isParsed) return true;
+
+    const heldBytes = this.#accountOf(connection).bytes;
+    if (heldBytes + cost.parsedBytes <= GRANTED_BYTES) return true;
+
+    // The parsed payload would stay with whoever holds the text.
+    const keeper = (isHeld && cost.receiver) || this.#accountOf(receiver);
+    return keeper.bytes - heldBytes <= GRANTED_BYTES;
+  }
+
   /** Whether an item is about all that its connection holds. */
   isAlone(item: object): boolean {
     const hold = this.#holds.get(item);
@@ -104,14 +134,39 @@ export class MessageMemory {
   }
 
   /** The same for an item of a mailbox that passes a broadcast to the application. */
-  holdBroadcast(connection: object, item: object, broadcast: Broadcast, waiting: number): void {
-    const cost = this.#costs.get(broadcast) ?? this.#watchCost(broadcast);
+  holdBroadcast(
+    connection: object,
+    receiver: object,
+    item: object,
+    broadcast: Broadcast,
+    waiting: number,
+  ): void {
+    const cost = this.#costOf(broadcast);
+    if (!cost.holds?.size) cost.receiver = this.#accountOf(receiver);
     this.#add(connection, item, cost, waiting);
   }
 
-  #watchCost(broadcast: Broadcast): Cost {
-    const isSmall = heapBytesOfMessage(broadcast.content) <= SMALL_MESSAGE_BYTES;
-    const cost: Cost = { bytes: heapBytesOfBroadcast(broadcast), isSmall };
+  /** The same for a broadcast from the history, which no other client shares. `laterBytes` of the replay wait behind it. */
+  holdReplayed(connection: object, receiver: object, broadcast: Broadcast, laterBytes: number): void {
+    const bytes = heapBytesOfBroadcast(broadcast) + laterBytes;
+    const cost = { bytes, isSmall: bytes <= SMALL_MESSAGE_BYTES, receiver: this.#accountOf(receiver) };
+    this.#add(connection, broadcast, cost, 0);
+  }
+
+  #accountOf(owner: object): Account {
+    const account = this.#accounts.get(owner) ?? { bytes: 0 };
+    this.#accounts.set(owner, account);
+    return account;
+  }
+
+  #costOf(broadcast: Broadcast): BroadcastCost {
+    return this.#costs.get(broadcast) ?? this.#watchCost(broadcast);
+  }
+
+  #watchCost(broadcast: Broadcast): BroadcastCost {
+    const parsedBytes = heapBytesOfMessage(broadcast.content);
+    const isSmall = parsedBytes <= SMALL_MESSAGE_BYTES;
+    const cost: BroadcastCost = { bytes: heapBytesOfBroadcast(broadcast), parsedBytes, isSmall };
     this.#costs.set(broadcast, cost);
 
     broadcast.onParsed = () => {
@@ -119,7 +174,7 @@ export class MessageMemory {
       cost.bytes += addedBytes;
       if (!cost.holds?.size) return;
 
-      this.#bytes += addedBytes;
+      this.#count(cost, addedBytes);
       for (const { account } of cost.holds) account.bytes += addedBytes;
     };
     return cost;
@@ -129,11 +184,10 @@ export class MessageMemory {
     const { bytes, isSmall } = cost;
     if (isSmall && waiting === 0) return;
 
-    const account = this.#accounts.get(connection) ?? { bytes: 0 };
-    this.#accounts.set(connection, account);
+    const account = this.#accountOf(connection);
     account.bytes += bytes;
     cost.holds ??= new Set();
-    if (cost.holds.size === 0) this.#bytes += bytes;
+    if (cost.holds.size === 0) this.#count(cost, bytes);
 
     const hold = { cost, account };
     cost.holds.add(hold);
@@ -155,12 +209,17 @@ export class MessageMemory {
     const { cost, account } = hold;
     account.bytes -= cost.bytes;
     cost.holds?.delete(hold);
-    if (cost.holds?.size === 0) this.#bytes -= cost.bytes;
+    if (cost.holds?.size === 0) this.#count(cost, -cost.bytes);
+  }
+
+  #count({ receiver }: Cost, bytes: number): void {
+    this.#bytes += bytes;
+    if (receiver !== undefined) receiver.bytes += bytes;
   }
 }
 
 /** A broadcast stays text until some callback reads it. */
-function heapBytesOfBroadcast(broadcast: Broadcast): number {
+export function heapBytesOfBroadcast(broadcast: Broadcast): number {
   const { content, isParsed } = broadcast;
   if (!isParsed) return HEAP_BYTES.message + 2 * content.length;
 

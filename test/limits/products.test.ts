@@ -67,6 +67,16 @@ describe.each(["intercept", "info"])("broadcasts that wait for %s", (callback) =
     expect(JSON.stringify(await client.received())).toContain("phx_error");
   });
 
+  it("reach every client, even if one alone exceeds the limit", async () => {
+    const { node, gate, joined } = await start();
+    const clients = await Promise.all(Array.from({ length: 50 }, joined));
+
+    node.core.broadcast(callback === "info" ? "other" : "room:1", "said", { rows: Array(40_000).fill({}) });
+    gate.resolve();
+
+    for (const client of clients) expect(await client.received()).toEqual([]);
+  });
+
   it("count once for all clients, and only until they're handled", async () => {
     const { gate, joined, say } = await start();
     const clients = await Promise.all(Array.from({ length: 30 }, joined));
