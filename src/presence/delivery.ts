@@ -2,14 +2,40 @@ import { byKey } from "../channels/protocol/presence.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import type { PresenceTopicOptions } from "./presence-types.js";
 import type { Entry, KeyedEntries } from "./state/entry.js";
+import { TextEntry } from "./state/text-entry.js";
 import type { Count, TopicDiff, TopicIndex } from "./state/topic-index.js";
 
-export type TopicPolicy = Required<PresenceTopicOptions>;
+export interface TopicPolicy extends Required<PresenceTopicOptions> {
+  /** Up to this many metas, clients receive every change at once. As many keys are listed whatever their size. At most `keysMax`. */
+  readonly smallMax: number;
+}
 
-/** Small topics behave as in Phoenix. The cost of large ones is bounded. */
-export const defaultPolicy: TopicPolicy = { keysMax: 100, windowMs: 1_000 };
+/**
+ * Small topics behave as in Phoenix. A diff for each change costs the square of the clients, so larger ones get their changes once per
+ * window, long before their list is cut.
+ */
+export const defaultPolicy: TopicPolicy = { smallMax: 100, keysMax: 1_000, windowMs: 1_000 };
 
-/** Maximum metas of a key that clients of a large topic receive. */
+/** The policy for a topic's options. A chosen `keysMax` is the only limit. */
+export function policyFrom({
+  keysMax,
+  windowMs = defaultPolicy.windowMs,
+}: PresenceTopicOptions): TopicPolicy {
+  return keysMax === undefined ? { ...defaultPolicy, windowMs } : { smallMax: keysMax, keysMax, windowMs };
+}
+
+/** A list grows beyond `smallMax` keys only up to this size. */
+export const listBytesMax = {
+  /** Some clients refuse frames above 1 MiB. */
+  tracked: 1_000_000,
+  /** Readers get these without their own key, so they can't share a frame. */
+  setByClients: 250_000,
+};
+
+/** The JSON around a key and its meta, with two refs. */
+const ENTRY_BYTES = 80;
+
+/** Maximum metas of a key in a list that is cut. */
 export const metasShownMax = 10;
 
 /** What clients receive: a diff, a count, or both. */
@@ -17,14 +43,17 @@ export interface ClientUpdate {
   readonly topic: string;
   readonly diff: TopicDiff | undefined;
   readonly count: Count | undefined;
+  /** Whether the default limits have cut the list, for the first time since the topic became large. */
+  readonly isFirstCut?: boolean;
 }
 
-/** A topic whose clients receive a part of the keys, and the count. */
+/** A topic whose clients receive its changes once per window, with the count. They may receive only a part of the keys. */
 interface LargeTopic {
   readonly policy: TopicPolicy;
   /** What clients have received. The same object until the end of the window. */
   entries: KeyedEntries;
   count: Count;
+  wasCut: boolean;
   cancelWindow: Cancel | undefined;
 }
 
@@ -34,6 +63,7 @@ export class Delivery {
   readonly #policyOf: (topic: string) => TopicPolicy;
   readonly #clock: Clock;
   readonly #update: (update: ClientUpdate) => void;
+  readonly #bytesMax: number;
   readonly #large = new Map<string, LargeTopic>();
 
   /** `index`: the presences of all nodes. `update` is called at the end of each window in which something has changed. */
@@ -42,11 +72,13 @@ export class Delivery {
     policyOf: (topic: string) => TopicPolicy,
     clock: Clock,
     update: (update: ClientUpdate) => void,
+    bytesMax = listBytesMax.tracked,
   ) {
     this.#index = index;
     this.#policyOf = policyOf;
     this.#clock = clock;
     this.#update = update;
+    this.#bytesMax = bytesMax;
   }
 
   /** Number of open windows. */
@@ -89,7 +121,7 @@ export class Delivery {
   #grow(topic: string, { joins, leaves }: TopicDiff): LargeTopic | undefined {
     const policy = this.#policyOf(topic);
     const { metas } = this.#index.count(topic);
-    if (metas <= policy.keysMax) return undefined;
+    if (metas <= policy.smallMax) return undefined;
 
     // The index has the diff already, and the clients do not. Undoing it gives what they have.
     const joined = new Set(joins);
@@ -97,7 +129,7 @@ export class Delivery {
     const entries = byKey([...present.filter((entry) => !joined.has(entry)), ...leaves]);
     const count = { keys: entries.size, metas: metas - joins.length + leaves.length };
 
-    const large = { policy, entries, count, cancelWindow: undefined };
+    const large = { policy, entries, count, wasCut: false, cancelWindow: undefined };
     this.#large.set(topic, large);
     return large;
   }
@@ -107,34 +139,82 @@ export class Delivery {
     const count = this.#index.count(topic);
 
     // Half of the limit, so that a topic near the limit does not switch often.
-    const isSmall = count.metas <= policy.keysMax / 2;
-    const entries = isSmall ? this.#index.list(topic) : this.#select(topic, sentEntries, policy.keysMax);
+    const isSmall = count.metas <= policy.smallMax / 2;
+    const isWhole = isSmall || this.#fitsWhole(topic, policy);
+    const entries = isWhole ? this.#index.list(topic) : this.#select(topic, sentEntries, policy);
     if (isSmall) this.#large.delete(topic);
-    Object.assign(large, { entries, count, cancelWindow: undefined });
+
+    const isFirstCut = !large.wasCut && !isChosen(policy) && metasIn(entries) < count.metas;
+    Object.assign(large, { entries, count, wasCut: large.wasCut || isFirstCut, cancelWindow: undefined });
 
     const diff = diffBetween(sentEntries, entries);
-    const hasCount = count.keys !== sentCount.keys || count.metas !== sentCount.metas;
+    // Clients derive the number of unlisted keys from the count, so they also need it when only the list's length changes.
+    const hasCount =
+      count.keys !== sentCount.keys || count.metas !== sentCount.metas || entries.size !== sentEntries.size;
     if (diff === undefined && !hasCount) return;
 
-    this.#update({ topic, diff, count: hasCount ? count : undefined });
+    this.#update({ topic, diff, count: hasCount ? count : undefined, isFirstCut });
+  }
+
+  #fitsWhole(topic: string, policy: TopicPolicy): boolean {
+    if (isChosen(policy) || this.#index.count(topic).keys > policy.keysMax) return false;
+
+    let bytes = 0;
+    for (const key of this.#index.keys(topic)) {
+      bytes += listedBytesOf(this.#index.getByKey(topic, key));
+      if (bytes > this.#bytesMax) return false;
+    }
+    return true;
   }
 
   /** Selects the keys that clients know and that are still present, then the oldest others. */
-  #select(topic: string, known: KeyedEntries, keysMax: number): KeyedEntries {
+  #select(topic: string, known: KeyedEntries, { smallMax, keysMax }: TopicPolicy): KeyedEntries {
     const selected = new Map<string, readonly Entry[]>();
-    const select = (keys: Iterable<string>): void => {
-      for (const key of keys) {
-        if (selected.size >= keysMax) return;
-        const entries = this.#index.getByKey(topic, key);
-        if (entries.length > 0) selected.set(key, entries.slice(0, metasShownMax));
-      }
-    };
+    let bytes = 0;
 
-    select(known.keys());
-    // At most `keysMax` of the oldest keys are already selected, so this ends early.
-    select(this.#index.keys(topic));
+    for (const keys of [known.keys(), this.#index.keys(topic)]) {
+      for (const key of keys) {
+        if (selected.size >= keysMax) return selected;
+        if (selected.has(key)) continue;
+
+        const entries = this.#index.getByKey(topic, key).slice(0, metasShownMax);
+        bytes += listedBytesOf(entries);
+        if (selected.size >= smallMax && bytes > this.#bytesMax) return selected;
+        if (entries.length > 0) selected.set(key, entries);
+      }
+    }
     return selected;
   }
+}
+
+/** Whether the application has set `keysMax`. */
+function isChosen({ smallMax, keysMax }: TopicPolicy): boolean {
+  return smallMax === keysMax;
+}
+
+function metasIn(entries: KeyedEntries): number {
+  let metas = 0;
+  for (const { length } of entries.values()) metas += length;
+  return metas;
+}
+
+/** Most entries stay for many windows. */
+const listedBytes = new WeakMap<Entry, number>();
+
+/** About what entries take in `presence_state`. */
+function listedBytesOf(entries: readonly Entry[]): number {
+  let total = 0;
+
+  for (const entry of entries) {
+    let bytes = listedBytes.get(entry);
+    if (bytes === undefined) {
+      const json = entry instanceof TextEntry ? entry.json : JSON.stringify(entry.meta);
+      bytes = ENTRY_BYTES + Buffer.byteLength(entry.key) + Buffer.byteLength(json);
+      listedBytes.set(entry, bytes);
+    }
+    total += bytes;
+  }
+  return total;
 }
 
 /** Undefined if both have the same entries. */

@@ -13,6 +13,9 @@ import type { TopicDiff } from "./state/topic-index.js";
 /** Maximum concurrent calls of `fetch`. Beyond it, presences are sent without added fields. */
 const FETCHES_MAX = 1_000;
 
+/** How long the clients that join a large topic share one result of `fetch`. */
+const SHARED_MS = 1_000;
+
 export type Fetched = Readonly<Record<string, object>>;
 
 export interface FetchedDiff {
@@ -26,6 +29,11 @@ export class Fetcher {
   readonly #context: Pick<PresenceContext, "clock" | "logger" | "reportError">;
   readonly #timeouts = new Set<Cancel>();
   readonly #states = new WeakMap<KeyedEntries, object>();
+  /** `atMs` is monotonic, and infinite until `fetch` has finished. */
+  readonly #fetchedStates = new WeakMap<
+    KeyedEntries,
+    { readonly state: MaybePromise<object>; atMs: number }
+  >();
   #stopped = false;
 
   constructor(settings: PresenceSettings, context: PresenceContext) {
@@ -58,6 +66,20 @@ export class Fetcher {
     const state = shared(stateToEncode(entries));
     this.#states.set(entries, state);
     return state;
+  }
+
+  /** Like `state`, for a large topic. A call of `fetch` and a copy of the list for each client of a crowd would overload the node. */
+  sharedState(topic: string, entries: KeyedEntries): MaybePromise<object> {
+    const { clock } = this.#context;
+    const known = this.#fetchedStates.get(entries);
+    if (known !== undefined && clock.monotonic() - known.atMs < SHARED_MS) return known.state;
+
+    const fetched = { state: this.state(topic, entries), atMs: Number.POSITIVE_INFINITY };
+    this.#fetchedStates.set(entries, fetched);
+    return andThen(fetched.state, (state) => {
+      fetched.atMs = clock.monotonic();
+      return state;
+    });
   }
 
   /** Calls `fetch` for the joins, then for the leaves, also when there are none. */

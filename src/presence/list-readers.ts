@@ -2,17 +2,13 @@
 
 import type { AttachedChannel } from "../channels/attachment.js";
 import { Broadcast } from "../channels/delivery/broadcast.js";
-import { shared } from "../channels/delivery/payload.js";
-import {
-  byKey,
-  clientPresenceEvents,
-  type OthersPayload,
-  presenceEvents,
-} from "../channels/protocol/presence.js";
+import { byKey, clientPresenceEvents, presenceEvents } from "../channels/protocol/presence.js";
 import { diffBetween } from "./delivery.js";
 import type { ListReader, Share } from "./list-feeds.js";
 import { type ClockOf, ListSnapshot, stateToEncode } from "./list-snapshot.js";
-import { patchOfList, withoutKey } from "./patch.js";
+import { OthersMessage } from "./others-message.js";
+import { patchOfList } from "./patch.js";
+import { sendSharedState } from "./shared-state.js";
 
 abstract class ChannelReader implements ListReader {
   seen: ListSnapshot | undefined = undefined;
@@ -35,11 +31,13 @@ export class PhoenixReader extends ChannelReader {
     const { seen } = this;
     this.seen = list;
 
-    if (seen === undefined) {
-      this.channel.push(presenceEvents.state, list.state);
-    } else {
+    if (seen !== undefined) {
       const diff = share("phoenix", () => this.#diffOf(seen, list));
       if (diff !== undefined) this.#deliver(diff);
+    } else if (list.isLarge) {
+      sendSharedState(this.channel, list.state);
+    } else {
+      this.channel.push(presenceEvents.state, list.state);
     }
 
     if (list.isLarge || seen?.isLarge) this.channel.push(presenceEvents.count, list.count);
@@ -50,7 +48,7 @@ export class PhoenixReader extends ChannelReader {
     if (diff === undefined) return undefined;
 
     const payload = { joins: stateToEncode(byKey(diff.joins)), leaves: stateToEncode(byKey(diff.leaves)) };
-    return Broadcast.of(this.channel.topic, presenceEvents.diff, payload);
+    return Broadcast.of(this.channel.topic, presenceEvents.diff, payload, JSON.stringify);
   }
 
   #deliver(diff: Broadcast): void {
@@ -59,6 +57,9 @@ export class PhoenixReader extends ChannelReader {
     else channel.writer.sendBroadcast(diff, channel.format);
   }
 }
+
+/** What a client gets that joins while the list is current. */
+const firstMessages = new WeakMap<ListSnapshot, OthersMessage>();
 
 /** Gets only the fields that have changed, and not its own presence. */
 export class CompactReader extends ChannelReader {
@@ -75,23 +76,24 @@ export class CompactReader extends ChannelReader {
     const { seen } = this;
     this.seen = list;
 
-    const forAll = share("compact", () => this.#payloadOf(seen ?? ListSnapshot.empty, list));
-    const patch = withoutKey(forAll.patch, this.#ownKey);
+    const forAll =
+      seen === undefined ? this.#firstOf(list) : share("compact", () => this.#between(seen, list));
 
     // The first message tells the client that its list from before the join is outdated.
-    const isNews = seen === undefined || forAll.count !== undefined || Object.keys(patch).length > 0;
-    if (isNews)
-      this.channel.push(
-        clientPresenceEvents.others,
-        patch === forAll.patch ? forAll : shared({ ...forAll, patch }),
-      );
+    const isNews = seen === undefined || forAll.hasNewsFor(this.#ownKey);
+    if (isNews) this.channel.push(clientPresenceEvents.others, forAll.payloadFor(this.#ownKey));
   }
 
-  #payloadOf(seen: ListSnapshot, list: ListSnapshot): OthersPayload {
-    const patch = patchOfList(seen.newestEntries(this.#clockOf), list.newestEntries(this.#clockOf));
-    const payload = list.count.keys === seen.count.keys ? { patch } : { patch, count: list.count.keys };
+  #firstOf(list: ListSnapshot): OthersMessage {
+    const first = firstMessages.get(list) ?? this.#between(ListSnapshot.empty, list);
+    firstMessages.set(list, first);
+    return first;
+  }
 
-    shared(payload);
-    return payload;
+  #between(seen: ListSnapshot, list: ListSnapshot): OthersMessage {
+    const patch = patchOfList(seen.newestEntries(this.#clockOf), list.newestEntries(this.#clockOf));
+    return new OthersMessage(
+      list.count.keys === seen.count.keys ? { patch } : { patch, count: list.count.keys },
+    );
   }
 }

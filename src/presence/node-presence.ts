@@ -1,4 +1,6 @@
+import type { FrameFormat } from "../channels/delivery/frame-format.js";
 import { shared } from "../channels/delivery/payload.js";
+import type { SessionWriter } from "../channels/delivery/session-writer.js";
 import { presenceDiff, presenceEvents, presenceMeta } from "../channels/protocol/presence.js";
 import type { PresenceMemory } from "../limits/presence-memory.js";
 import type { ReportError } from "../shared/error-hook.js";
@@ -6,7 +8,7 @@ import { stackOf } from "../shared/errors.js";
 import { randomText } from "../shared/random.js";
 import { andThen, isPromise, type MaybePromise, onRejection, requireSync } from "../shared/result.js";
 import { ChangeThrottle, type ThrottledSession } from "./change-throttle.js";
-import { type ClientUpdate, Delivery } from "./delivery.js";
+import { type ClientUpdate, Delivery, listBytesMax } from "./delivery.js";
 import { type Fetched, type FetchedDiff, Fetcher } from "./fetcher.js";
 import { ListFeeds, type TopicSource } from "./list-feeds.js";
 import { ListSnapshot, stateToEncode } from "./list-snapshot.js";
@@ -19,6 +21,7 @@ import type {
 } from "./presence-types.js";
 import { Replacements } from "./replacements.js";
 import type { PresenceSettings } from "./settings.js";
+import { sendSharedState } from "./shared-state.js";
 import type { Entry, KeyedEntries } from "./state/entry.js";
 import { copyMeta } from "./state/meta.js";
 import { heapBytesOf } from "./state/text-entry.js";
@@ -48,6 +51,8 @@ export interface TrackedChannel {
   /** Whether the client has the permission `presence` in a topic. */
   mayTrack(topic: string): boolean;
   push(event: string, payload: object): void;
+  readonly writer: Pick<SessionWriter, "sendBroadcast">;
+  readonly format: FrameFormat;
 }
 
 export type PresenceRegistry = ReadonlyMap<object, NodePresence>;
@@ -95,8 +100,12 @@ export class NodePresence {
     this.settings = settings;
     this.#context = context;
     this.#tracker = new Tracker(settings.name, settings.tracker, context, (diff) => this.#changed(diff));
-    this.#delivery = new Delivery(this.topics, settings.policyOf, context.clock, (update) =>
-      this.#sendUpdate(update),
+    this.#delivery = new Delivery(
+      this.topics,
+      settings.policyOf,
+      context.clock,
+      (update) => this.#sendUpdate(update),
+      settings.isSetByClients ? listBytesMax.setByClients : listBytesMax.tracked,
     );
     this.fetcher = new Fetcher(settings, context);
 
@@ -245,18 +254,22 @@ export class NodePresence {
   pushState(channel: TrackedChannel): void {
     const { topic } = channel;
     const { entries, count } = this.#delivery.stateFor(topic);
+    const isLarge = count !== undefined;
+    const send = (state: object): void =>
+      isLarge ? sendSharedState(channel, state) : channel.push(presenceEvents.state, state);
+
     this.#inOrder(
       topic,
-      () => this.fetcher.state(topic, entries),
-      (presences) => {
+      () => (isLarge ? this.fetcher.sharedState(topic, entries) : this.fetcher.state(topic, entries)),
+      (state) => {
         try {
-          channel.push(presenceEvents.state, presences);
+          send(state);
         } catch (cause) {
           // As with a diff, the client gets the list without the fields of `fetch`.
           this.reportCrash(cause, topic);
-          channel.push(presenceEvents.state, shared(stateToEncode(entries)));
+          send(shared(stateToEncode(entries)));
         }
-        if (count !== undefined) channel.push(presenceEvents.count, count);
+        if (isLarge) channel.push(presenceEvents.count, count);
       },
     );
     this.#context.pubsub.runDeferred();
@@ -362,7 +375,9 @@ export class NodePresence {
   }
 
   /** Sends what has changed in a large topic during one window. */
-  #sendUpdate({ topic, diff, count }: ClientUpdate): void {
+  #sendUpdate({ topic, diff, count, isFirstCut }: ClientUpdate): void {
+    if (isFirstCut) this.#warnOfCut(topic);
+
     if (this.settings.isSetByClients) {
       this.feeds.changed(topic);
       return;
@@ -378,6 +393,18 @@ export class NodePresence {
       },
     );
     pubsub.runDeferred();
+  }
+
+  /** phoenix.js ignores the count, so its users can't tell that some are missing. */
+  #warnOfCut(topic: string): void {
+    const { name, isSetByClients } = this.settings;
+    const { keys } = this.count(topic);
+    const listed = this.#delivery.stateFor(topic).entries.size;
+    const fix = isSetByClients
+      ? "show the total from the presence's count, or split the topic"
+      : "set keysMax for this topic in presence({ topics }), or show the total from presence_count";
+
+    this.#context.logger.warn("presence list cut", { presence: name, topic, keys, listed, fix });
   }
 
   #sendDiff(topic: string, diff: TopicDiff, fetched: FetchedDiff): void {

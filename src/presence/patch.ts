@@ -20,15 +20,6 @@ export function patchOfList(before: Entries, after: Entries): Patch {
   return patch;
 }
 
-/** Returns `patch` itself if it lacks the key. It runs for each reader, and a rest pattern is slower. */
-export function withoutKey(patch: Patch, key: string): Patch {
-  if (!Object.hasOwn(patch, key)) return patch;
-
-  const rest: Patch = {};
-  for (const other of Object.keys(patch)) if (other !== key) put(rest, other, patch[other]);
-  return rest;
-}
-
 /** Otherwise all large metas of a topic would be parsed at the same time. */
 function keptAsText(change: Json): object {
   const json = JSON.stringify(change);

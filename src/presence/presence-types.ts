@@ -39,7 +39,7 @@ export interface PresenceTopicOptions {
   /**
    * Keys that clients receive. In a topic with at most this many metas, they receive every change at once, as in Phoenix.
    * In a larger one, they receive the first keys and the count, at most once per window. 0: only the count. `Infinity`:
-   * always every change. Default 100.
+   * always every change. By default, changes are batched above 100 metas, and the list is cut above 1,000 keys or 1 MB.
    */
   readonly keysMax?: number;
   /** Milliseconds between two updates in a larger topic. Default 1000. */

@@ -2,7 +2,7 @@ import { compileRoutes, patternFault } from "../channels/routes.js";
 import { invalid } from "../options/option-checks.js";
 import type { OptionTable } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
-import { defaultPolicy, type TopicPolicy } from "./delivery.js";
+import { defaultPolicy, policyFrom, type TopicPolicy } from "./delivery.js";
 import type { PresenceNode, PresenceSetup, PresenceTopicOptions } from "./presence-types.js";
 import { asText } from "./state/text-entry.js";
 import { trackerDefaults } from "./tracker.js";
@@ -86,8 +86,9 @@ function policyOf(pattern: string, given: PresenceTopicOptions): TopicPolicy {
 
   const table = {
     group,
-    defaults: defaultPolicy,
+    defaults: { keysMax: defaultPolicy.keysMax, windowMs: defaultPolicy.windowMs },
     ranges: { keysMax: [0, Number.POSITIVE_INFINITY] },
   } as const;
-  return readOptions(table, given);
+  const { windowMs } = readOptions<Required<PresenceTopicOptions>>(table, given);
+  return policyFrom({ ...given, windowMs });
 }

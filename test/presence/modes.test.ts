@@ -40,7 +40,7 @@ async function twoNodes(mode: PresenceTopicOptions) {
 }
 
 describe("a topic without options", () => {
-  it("sends every diff immediately up to 100 presences, and above that only 100 keys and the count", async () => {
+  it("sends every diff immediately up to 100 presences, and above that once per window, with the count", async () => {
     const { cluster, listener, newClient, one, two } = await twoNodes({});
     const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
     one.track(...keys);
@@ -48,12 +48,12 @@ describe("a topic without options", () => {
     expect(await presenceLines(await newClient())).toEqual([`state ${keys}`]);
     two.track("late");
     await cluster.pass(1_100);
-    expect(await presenceLines(listener)).toEqual(["101 keys, 101 metas"]);
-    expect(await presenceLines(await newClient())).toEqual([`state ${keys}`, "101 keys, 101 metas"]);
+    expect(await presenceLines(listener)).toEqual(["+late -", "101 keys, 101 metas"]);
+    expect(await presenceLines(await newClient())).toEqual([`state ${keys},late`, "101 keys, 101 metas"]);
     one.untrack("k0");
     expect(await presenceLines(listener)).toEqual([]);
     await cluster.pass(1_000);
-    expect(await presenceLines(listener)).toEqual(["+late -k0", "100 keys, 100 metas"]);
+    expect(await presenceLines(listener)).toEqual(["+ -k0", "100 keys, 100 metas"]);
     one.untrack(...keys.slice(50));
     await cluster.pass(1_000);
     expect(await presenceLines(listener)).toEqual([`+ -${keys.slice(50)}`, "50 keys, 50 metas"]);

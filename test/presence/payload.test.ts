@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { Presence } from "phoenix";
 import { describe, expect, test } from "vitest";
 import { presenceDiff, presenceMeta, presenceState } from "../../src/channels/protocol/presence.js";
-import { defaultPolicy, type TopicPolicy } from "../../src/presence/delivery.js";
+import type { TopicPolicy } from "../../src/presence/delivery.js";
 import { Room } from "./room.js";
 import { check, TestState } from "./state/support.js";
 
@@ -54,7 +54,7 @@ describe("the Presence of phoenix.js", () => {
   const sent = (payload: object) => JSON.parse(JSON.stringify(payload));
 
   test.each<[string, Partial<TopicPolicy>]>([
-    ["every diff", defaultPolicy],
+    ["every diff", {}],
     ["a large topic", { keysMax: 3, windowMs: 50 }],
   ])("has the same presences as the server, whenever the client joins (%s)", (_name, policy) => {
     check(

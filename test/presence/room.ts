@@ -1,4 +1,4 @@
-import { type ClientUpdate, Delivery, defaultPolicy, type TopicPolicy } from "../../src/presence/delivery.js";
+import { type ClientUpdate, Delivery, policyFrom, type TopicPolicy } from "../../src/presence/delivery.js";
 import { FakeClock } from "../support/fake-clock.js";
 import { TestState } from "./state/support.js";
 
@@ -10,7 +10,7 @@ export class Room {
   #updates: ClientUpdate[] = [];
 
   constructor(policy: Partial<TopicPolicy>) {
-    const whole = { ...defaultPolicy, ...policy };
+    const whole = policyFrom(policy);
     const record = (update: ClientUpdate) => void this.#updates.push(update);
     this.delivery = new Delivery(this.set.all, () => whole, this.#clock, record);
   }

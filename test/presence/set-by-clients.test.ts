@@ -338,7 +338,7 @@ describe("a presence that clients set", () => {
     expect(frames.length).toBeLessThan(25);
   });
 
-  it("lists 100 clients of a large topic, and counts all", async () => {
+  it("lists all 120 clients of a large topic", async () => {
     const { app, port, open } = await start();
     const reader = await open();
     const writers = Array.from({ length: 120 }, (_, x) => {
@@ -351,7 +351,7 @@ describe("a presence that clients set", () => {
     });
     const sizes = () => [reader.others.entries.length, reader.others.count];
 
-    await eventually(sizes).toEqual([100, 120]);
+    await eventually(sizes).toEqual([120, 120]);
     for (const client of writers.slice(10)) client.disconnect();
     await eventually(sizes).toEqual([10, 10]);
   });

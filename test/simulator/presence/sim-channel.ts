@@ -1,4 +1,5 @@
 import type { Broadcast } from "../../../src/channels/delivery/broadcast.js";
+import { formatOf } from "../../../src/channels/delivery/frame-format.js";
 import type { Subscriber } from "../../../src/channels/delivery/pubsub.js";
 import type { TrackedChannel } from "../../../src/presence/node-presence.js";
 import type { Tracked } from "./model.js";
@@ -12,6 +13,8 @@ export class SimChannel implements TrackedChannel, Subscriber {
   readonly view: PresenceView | undefined;
   /** Its presences, by topic and key. */
   readonly tracked = new Map<string, Tracked>();
+  readonly format = formatOf("2.0.0", {});
+  readonly writer = { sendBroadcast: (broadcast: Broadcast) => this.receive(broadcast) };
   #alive = true;
 
   constructor(topic: string, number: number, view: PresenceView | undefined) {

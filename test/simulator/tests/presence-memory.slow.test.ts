@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Delivery } from "../../../src/presence/delivery.js";
+import { Delivery, policyFrom } from "../../../src/presence/delivery.js";
 import type { TrackerOptions } from "../../../src/presence/tracker.js";
 import { Cluster, type Node } from "../../presence/cluster.js";
 import { collectGarbage } from "../../support/collect-garbage.js";
@@ -16,7 +16,7 @@ class Clients {
 
   constructor(node: Node, { clock }: Cluster) {
     this.node = node;
-    const policy = { keysMax: Number.POSITIVE_INFINITY, windowMs: 250 };
+    const policy = policyFrom({ keysMax: Number.POSITIVE_INFINITY, windowMs: 250 });
     this.delivery = new Delivery(
       node.tracker.topics,
       () => policy,
