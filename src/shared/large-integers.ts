@@ -1,7 +1,7 @@
 /** `JSON.parse` rounds integers above 2^53, which makes two ids one. Those reach the application as strings instead. */
 
-/** Nearly all texts end with this test. It skips fractions, and ids that are strings already. */
-const MAY_HAVE_ONE = /[:,[\s-]\d{16}/;
+/** Nearly all texts end with this test. It skips fractions and ids that are strings already. V8 is seven times slower with `\d{16}`. */
+const MAY_HAVE_ONE = new RegExp(`[^\\d."]${"\\d".repeat(16)}`);
 
 /** An escape, a quote or a long number. A pattern for a whole string would overflow its stack in a long one. */
 const TOKENS = /\\.|"|-?\d[\d.e+-]{15,}/gi;

@@ -16,7 +16,7 @@ export const WEIGHT_MAX = 32_000_000;
 export const WEIGHT_PER_BYTE_MAX = 6;
 
 /** The quick check doesn't look for escapes, so it's only good for a value that would fit even if it had nothing else. */
-const QUICK_WEIGHT_MAX = WEIGHT_MAX / WEIGHT_PER_BYTE_MAX;
+const QUICK_WEIGHT_MAX = Math.floor(WEIGHT_MAX / WEIGHT_PER_BYTE_MAX);
 
 /** A deeper value may contain itself, so the quick check gives up. */
 const QUICK_DEPTH_MAX = 32;
@@ -24,7 +24,8 @@ const QUICK_DEPTH_MAX = 32;
 /** V8 makes this free in a `for … in`, unlike `Object.hasOwn`. */
 const { hasOwnProperty: hasOwn } = Object.prototype;
 
-const GIVEN_UP = Number.POSITIVE_INFINITY;
+/** Above any limit, but a small integer, which V8 adds without allocating. */
+const GIVEN_UP = 2 ** 29;
 
 /** The keys and indexes that lead to a value. */
 type Path = readonly (string | number)[];
@@ -71,7 +72,7 @@ export interface SendOptions {
  * change. Throws `LossyValue` and `TooLarge`, and a `TypeError` if the value contains itself.
  */
 export function toSendable(value: unknown, options?: SendOptions): unknown {
-  const isHarmless = addWeight(0, value, 0) <= (options?.weightMax ?? WEIGHT_MAX);
+  const isHarmless = addWeight(0, value, 0) <= Math.min(options?.weightMax ?? WEIGHT_MAX, QUICK_WEIGHT_MAX);
   return isHarmless ? value : new Conversion(options).convert(value, "");
 }
 
@@ -81,10 +82,14 @@ export function toSendable(value: unknown, options?: SendOptions): unknown {
  */
 function addWeight(sum: number, value: unknown, depth: number): number {
   if (typeof value === "string") return sum + VALUE_WEIGHT + value.length;
-  if (typeof value === "number") return Number.isFinite(value) ? sum + VALUE_WEIGHT : GIVEN_UP;
-  if (typeof value === "boolean" || value === null) return sum + VALUE_WEIGHT;
-  if (typeof value !== "object" || depth === QUICK_DEPTH_MAX) return GIVEN_UP;
+  if (typeof value === "object" && value !== null) return addContainer(sum, value, depth);
+  return Number.isFinite(value) || typeof value === "boolean" || value === null
+    ? sum + VALUE_WEIGHT
+    : GIVEN_UP;
+}
 
+function addContainer(sum: number, value: object, depth: number): number {
+  if (sum > QUICK_WEIGHT_MAX || depth === QUICK_DEPTH_MAX) return GIVEN_UP;
   let total = sum + VALUE_WEIGHT;
 
   if (Array.isArray(value)) {
@@ -94,25 +99,20 @@ function addWeight(sum: number, value: unknown, depth: number): number {
   }
 
   if (hasToJson(value)) return isValidDate(value) ? total + DATE_LENGTH : GIVEN_UP;
+  if (value.constructor !== Object && (isError(value) || Symbol.toStringTag in value || "then" in value))
+    return GIVEN_UP;
 
-  if (value.constructor === Object) {
-    // Twice as fast as `Object.keys`.
-    for (const key in value) if (hasOwn.call(value, key)) total = addField(total, value, key, depth);
-  } else {
-    if (isError(value) || Symbol.toStringTag in value || "then" in value) return GIVEN_UP;
-    for (const key of Object.keys(value)) total = addField(total, value, key, depth);
+  // Twice as fast as `Object.keys`.
+  for (const key in value) {
+    if (!hasOwn.call(value, key)) continue;
+
+    // The object has this key. `Reflect.get` needs no cast, but is slower.
+    const field: unknown = value[key as keyof object];
+    total = addWeight(total + key.length, field ?? null, depth + 1);
   }
 
   const isEmpty = total === sum + VALUE_WEIGHT;
   return total > QUICK_WEIGHT_MAX || (isEmpty && lossOf(value, value, true) !== undefined) ? GIVEN_UP : total;
-}
-
-function addField(sum: number, object: object, key: string, depth: number): number {
-  if (sum > QUICK_WEIGHT_MAX) return GIVEN_UP;
-
-  // The object has this key. `Reflect.get` needs no cast, but is slower.
-  const field: unknown = object[key as keyof object];
-  return field === undefined ? sum + VALUE_WEIGHT : addWeight(sum + key.length, field, depth + 1);
 }
 
 const DATE_LENGTH = "2000-01-01T00:00:00.000Z".length;
@@ -147,6 +147,7 @@ class Conversion {
 
   convert(value: unknown, key: string | number): unknown {
     if (typeof value === "string") return this.#weigh(value, VALUE_WEIGHT + lengthInJson(value));
+    if (Number.isFinite(value)) return this.#weigh(value, VALUE_WEIGHT);
 
     const written = isError(value) ? value : jsonOf(value, key);
     const isNested = this.#parents.size > 0;
@@ -155,15 +156,18 @@ class Conversion {
       return this.#weigh(part, JSON.stringify(part).length);
     }
 
+    // The rows of an ORM come this way.
+    const sum =
+      written === value || hasToJson(Object(written))
+        ? GIVEN_UP
+        : addWeight(this.#weight, written ?? undefined, 0);
+    if (sum <= QUICK_WEIGHT_MAX) return this.#weigh(written, sum - this.#weight);
+
     const loss = lossOf(value, written, isNested && typeof key === "string");
     if (loss !== undefined) this.#lose(written, key, loss);
 
     if (typeof written === "string") return this.convert(written, key);
-    if (!isObject(written)) return this.#weigh(written, VALUE_WEIGHT);
-
-    // The rows of an ORM come this way.
-    const sum = written === value || hasToJson(written) ? GIVEN_UP : addWeight(this.#weight, written, 0);
-    return sum === GIVEN_UP ? this.#convertContainer(written, key) : this.#weigh(written, sum - this.#weight);
+    return isObject(written) ? this.#convertContainer(written, key) : this.#weigh(written, VALUE_WEIGHT);
   }
 
   #convertContainer(container: object, key: string | number): object {
@@ -230,9 +234,8 @@ class Conversion {
 
 /** Applications often give `BigInt` a `toJSON`. */
 function jsonOf(value: unknown, key: string | number): unknown {
-  const mayHaveOne = isObject(value) || typeof value === "bigint" || typeof value === "function";
-  const object = mayHaveOne ? Object(value) : undefined;
-  return object !== undefined && hasToJson(object) ? object.toJSON.call(value, String(key)) : value;
+  if (isObject(value)) return hasToJson(value) ? value.toJSON(String(key)) : value;
+  return typeof value === "bigint" ? (Object(value).toJSON?.call(value, String(key)) ?? value) : value;
 }
 
 /** An upper bound, which takes each control character and surrogate for an escape. */

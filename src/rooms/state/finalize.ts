@@ -119,18 +119,27 @@ export class Finalizer {
 
     let isSame = keys.length === oldKeys.length;
 
-    const values = keys.map((key, index) => {
-      const isInPlace = key === oldKeys[index];
+    const values: (StateValue | undefined)[] = [];
+
+    for (const key of keys) {
+      const isInPlace = key === oldKeys[values.length];
       const oldValue = old && (isInPlace ? knownValueIn(old, key) : valueIn(old, key));
       if (oldValue === undefined && isInheritedName(key)) this.addedNames.push(key);
 
-      const value = Reflect.get(object, key);
-      if (value !== undefined) this.#count(key.length + '"":,'.length);
+      // The object has this key. `Reflect.get` needs no cast, but is slower.
+      const value: unknown = object[key as keyof object];
+      const isKeptLeaf = value === oldValue && !isContainer(value);
+      if (value !== undefined)
+        this.#count(key.length + '"":,'.length + (isKeptLeaf ? bytesOfLeaf(value) : 0));
 
-      const finalized = value === undefined ? undefined : finalizeValue(key, value, oldValue);
+      const finalized = isKeptLeaf
+        ? oldValue
+        : value === undefined
+          ? undefined
+          : finalizeValue(key, value, oldValue);
       if (!isInPlace || finalized !== oldValue) isSame = false;
-      return finalized;
-    });
+      values.push(finalized);
+    }
 
     return old !== undefined && isSame ? old : objectOf(keys, values);
   }

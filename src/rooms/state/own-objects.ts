@@ -37,15 +37,22 @@ class Itself {
 
 /** A `WeakMap` from objects to their memories. A real one doubles the time of an action that stores a thousand new objects. */
 class Memories extends Itself {
-  #memory: Memory | undefined;
+  /** For the initializer below. Assigning the field afterwards would double the cost for an object that a spread has made. */
+  static #next: Memory = null;
+  #memory = Memories.#next;
 
   static get(container: Container): Memory | undefined {
     return #memory in container ? container.#memory : undefined;
   }
 
   static set(container: Container, memory: Memory): void {
-    if (#memory in container) container.#memory = memory;
-    else if (Object.isExtensible(container)) new Memories(container).#memory = memory;
+    if (#memory in container) {
+      container.#memory = memory;
+    } else if (Object.isExtensible(container)) {
+      Memories.#next = memory;
+      new Memories(container);
+      Memories.#next = null;
+    }
   }
 }
 

@@ -18,9 +18,18 @@ export function isPlainObject(container: Container): boolean {
 /** All characters but printable ASCII, and the two that JSON escapes. */
 const NEEDS_MORE_THAN_ONE_BYTE = /[^ -~]|["\\]/;
 
+/** For keys and other short texts, a loop is faster than starting the pattern. */
+const SHORT_LENGTH_MAX = 12;
+
 /** Whether each character takes one byte in JSON. */
 export function isPlainText(text: string): boolean {
-  return !NEEDS_MORE_THAN_ONE_BYTE.test(text);
+  if (text.length > SHORT_LENGTH_MAX) return !NEEDS_MORE_THAN_ONE_BYTE.test(text);
+
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    if (code < 0x20 || code > 0x7e || code === 0x22 || code === 0x5c) return false;
+  }
+  return true;
 }
 
 /** A value that is neither an object nor a list, as another node would read it. Throws `NotJson`. */
