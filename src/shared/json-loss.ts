@@ -12,21 +12,27 @@ export function lossOf(value: unknown, written: unknown, isField: boolean): stri
 
   const type = typeof written;
   if (type === "number") return Number.isFinite(written) ? undefined : `${written}`;
-  if (written === undefined || type === "function") return isField ? undefined : kindOf(written);
-  if (type === "symbol" || type === "bigint") return kindOf(written);
-  return type === "object" && hidesContent(written) ? kindOf(written) : undefined;
+  if (type === "object") return hiddenKindOf(Object(written));
+
+  const isKept =
+    type === "string" || type === "boolean" || (isField && (type === "undefined" || type === "function"));
+  return isKept ? undefined : `of type ${type}`;
 }
 
-function hidesContent(object: { readonly then?: unknown; readonly [Symbol.toStringTag]?: string }): boolean {
-  if (Array.isArray(object)) return false;
+function hiddenKindOf(object: {
+  readonly then?: unknown;
+  readonly [Symbol.toStringTag]?: string;
+}): string | undefined {
+  // JSON unwraps a boxed number or boolean.
+  if (Array.isArray(object) || object instanceof Number || object instanceof Boolean) return undefined;
+  if (typeof object.then === "function") return "a promise that needs an await";
 
   // A built-in object hides its content even if someone has added a field, as upload libraries do with a `File`.
   const tag = object[Symbol.toStringTag];
-  if (typeof object.then === "function" || (tag !== undefined && tag in globalThis)) return true;
-
-  // JSON unwraps a boxed number or boolean.
-  if (object instanceof Number || object instanceof Boolean) return false;
-  return Object.keys(object).length === 0 && hasMembers(Object.getPrototypeOf(object));
+  const isHidden =
+    (tag && tag in globalThis) ||
+    (Object.keys(object).length === 0 && hasMembers(Object.getPrototypeOf(object)));
+  return isHidden ? `of type ${tag ?? object.constructor?.name}` : undefined;
 }
 
 /** An instance with methods or getters but no fields keeps its content where JSON can't see it. */
@@ -35,13 +41,6 @@ function hasMembers(prototype: object | null): boolean {
   if (!parent) return false;
 
   return Reflect.ownKeys(prototype).some((key) => key !== "constructor") || hasMembers(parent);
-}
-
-function kindOf(value: unknown): string {
-  if (value === undefined) return "undefined";
-
-  const { then, constructor: type, [Symbol.toStringTag]: tag = type?.name } = Object(value);
-  return typeof then === "function" ? "a promise that needs an await" : `of type ${tag}`;
 }
 
 export function describeLoss(field: string, loss: string): string {

@@ -15,14 +15,11 @@ export const WEIGHT_MAX = 32_000_000;
 /** An escape such as `\u0001` has this many characters. A value weighs at most this much for each byte of its JSON, too. */
 export const WEIGHT_PER_BYTE_MAX = 6;
 
-/** The quick check doesn't look for escapes, so it's only good for a value that would fit even if it had nothing else. */
-const QUICK_WEIGHT_MAX = Math.floor(WEIGHT_MAX / WEIGHT_PER_BYTE_MAX);
+/** Looking for escapes takes as long as writing the text, so the strings before this weight count by their length. */
+const ESCAPES_FROM_WEIGHT = 5_000_000;
 
 /** A deeper value may contain itself, so the quick check gives up. */
 const QUICK_DEPTH_MAX = 32;
-
-/** V8 makes this free in a `for … in`, unlike `Object.hasOwn`. */
-const { hasOwnProperty: hasOwn } = Object.prototype;
 
 /** Above any limit, but a small integer, which V8 adds without allocating. */
 const GIVEN_UP = 2 ** 29;
@@ -72,30 +69,45 @@ export interface SendOptions {
  * change. Throws `LossyValue` and `TooLarge`, and a `TypeError` if the value contains itself.
  */
 export function toSendable(value: unknown, options?: SendOptions): unknown {
-  const isHarmless = addWeight(0, value, 0) <= Math.min(options?.weightMax ?? WEIGHT_MAX, QUICK_WEIGHT_MAX);
-  return isHarmless ? value : new Conversion(options).convert(value, "");
+  const weightMax = options?.weightMax ?? WEIGHT_MAX;
+  const weight = addWeight(0, value, weightMax);
+
+  if (weight >= GIVEN_UP) return new Conversion(options).convert(value, "");
+  if (weight > weightMax) throw new TooLarge(options?.root ?? "payload");
+  return value;
 }
 
 /**
- * Returns the sum with a value's weight, or `GIVEN_UP` unless JSON can write the value as it is. Nearly all payloads end here, so this does
- * as little as it can. A replacer would double the time of `JSON.stringify`.
+ * Adds a value's weight to `sum`, until that's above `max`. Returns at least `GIVEN_UP` unless JSON can write the value as it is. Nearly all
+ * payloads end here, so this does as little as it can. A replacer would double the time of `JSON.stringify`.
  */
-function addWeight(sum: number, value: unknown, depth: number): number {
-  if (typeof value === "string") return sum + VALUE_WEIGHT + value.length;
-  if (typeof value === "object" && value !== null) return addContainer(sum, value, depth);
-  return Number.isFinite(value) || typeof value === "boolean" || value === null
-    ? sum + VALUE_WEIGHT
-    : GIVEN_UP;
+function addWeight(sum: number, value: unknown, max: number): number {
+  return isObject(value) ? addContainer(sum, value, max, 0) : addLeaf(sum, value);
 }
 
-function addContainer(sum: number, value: object, depth: number): number {
-  if (sum > QUICK_WEIGHT_MAX || depth === QUICK_DEPTH_MAX) return GIVEN_UP;
+function addLeaf(sum: number, value: unknown): number {
+  if (typeof value === "string") return addText(sum + VALUE_WEIGHT, value);
+  if (typeof value === "number") return Number.isFinite(value) ? sum + VALUE_WEIGHT : GIVEN_UP;
+  return typeof value === "boolean" || value === null ? sum + VALUE_WEIGHT : GIVEN_UP;
+}
+
+function addText(sum: number, text: string): number {
+  const total = sum + text.length;
+  return total < ESCAPES_FROM_WEIGHT ? total : total + escapesIn(text) * (WEIGHT_PER_BYTE_MAX - 1);
+}
+
+function addContainer(sum: number, value: object, max: number, depth: number): number {
+  if (depth === QUICK_DEPTH_MAX) return GIVEN_UP;
   let total = sum + VALUE_WEIGHT;
 
   if (Array.isArray(value)) {
-    for (let index = 0; index < value.length && total <= QUICK_WEIGHT_MAX; index++)
-      total = addWeight(total, value[index], depth + 1);
-    return total > QUICK_WEIGHT_MAX || "toJSON" in value ? GIVEN_UP : total;
+    if ("toJSON" in value) return GIVEN_UP;
+
+    for (let index = 0; index < value.length && total <= max; index++) {
+      const item: unknown = value[index];
+      total = isObject(item) ? addContainer(total, item, max, depth + 1) : addLeaf(total, item);
+    }
+    return total;
   }
 
   if (hasToJson(value)) return isValidDate(value) ? total + DATE_LENGTH : GIVEN_UP;
@@ -104,15 +116,18 @@ function addContainer(sum: number, value: object, depth: number): number {
 
   // Twice as fast as `Object.keys`.
   for (const key in value) {
-    if (!hasOwn.call(value, key)) continue;
+    // biome-ignore lint/suspicious/noPrototypeBuiltins: V8 makes this free in a `for … in`, unlike `Object.hasOwn`.
+    if (!Object.prototype.hasOwnProperty.call(value, key)) continue;
 
     // The object has this key. `Reflect.get` needs no cast, but is slower.
     const field: unknown = value[key as keyof object];
-    total = addWeight(total + key.length, field ?? null, depth + 1);
+    total = addText(total, key);
+    total = isObject(field) ? addContainer(total, field, max, depth + 1) : addLeaf(total, field ?? null);
+    if (total > max) return total;
   }
 
   const isEmpty = total === sum + VALUE_WEIGHT;
-  return total > QUICK_WEIGHT_MAX || (isEmpty && lossOf(value, value, true) !== undefined) ? GIVEN_UP : total;
+  return isEmpty && lossOf(value, value, true) !== undefined ? GIVEN_UP : total;
 }
 
 const DATE_LENGTH = "2000-01-01T00:00:00.000Z".length;
@@ -146,8 +161,8 @@ class Conversion {
   }
 
   convert(value: unknown, key: string | number): unknown {
-    if (typeof value === "string") return this.#weigh(value, VALUE_WEIGHT + lengthInJson(value));
-    if (Number.isFinite(value)) return this.#weigh(value, VALUE_WEIGHT);
+    if (typeof value === "string" || Number.isFinite(value))
+      return this.#reach(value, addLeaf(this.#weight, value));
 
     const written = isError(value) ? value : jsonOf(value, key);
     const isNested = this.#parents.size > 0;
@@ -157,16 +172,13 @@ class Conversion {
     }
 
     // The rows of an ORM come this way.
-    const sum =
-      written === value || hasToJson(Object(written))
-        ? GIVEN_UP
-        : addWeight(this.#weight, written ?? undefined, 0);
-    if (sum <= QUICK_WEIGHT_MAX) return this.#weigh(written, sum - this.#weight);
+    const isResult = written !== value && written !== null && !hasToJson(Object(written));
+    const sum = isResult ? addWeight(this.#weight, written, this.#weightMax) : GIVEN_UP;
+    if (sum < GIVEN_UP) return this.#reach(written, sum);
 
     const loss = lossOf(value, written, isNested && typeof key === "string");
     if (loss !== undefined) this.#lose(written, key, loss);
 
-    if (typeof written === "string") return this.convert(written, key);
     return isObject(written) ? this.#convertContainer(written, key) : this.#weigh(written, VALUE_WEIGHT);
   }
 
@@ -205,7 +217,7 @@ class Conversion {
     for (const key of Object.keys(object)) {
       // As above, the object has this key.
       const field: unknown = object[key as keyof object];
-      const converted = this.convert(field, this.#weigh(key, lengthInJson(key)));
+      const converted = this.convert(field, this.#reach(key, addText(this.#weight, key)));
       if (Object.is(converted, field)) continue;
 
       copy ??= { ...object };
@@ -215,7 +227,11 @@ class Conversion {
   }
 
   #weigh<Value>(value: Value, weight: number): Value {
-    this.#weight += weight;
+    return this.#reach(value, this.#weight + weight);
+  }
+
+  #reach<Value>(value: Value, sum: number): Value {
+    this.#weight = sum;
     if (this.#weight > this.#weightMax) throw new TooLarge(this.#root);
     return value;
   }
@@ -239,12 +255,12 @@ function jsonOf(value: unknown, key: string | number): unknown {
 }
 
 /** An upper bound, which takes each control character and surrogate for an escape. */
-function lengthInJson(text: string): number {
-  let length = text.length;
+function escapesIn(text: string): number {
+  let count = 0;
 
   for (let index = 0; index < text.length; index++) {
     const code = text.charCodeAt(index);
-    if (code < 0x20 || (code & 0xf800) === 0xd800) length += WEIGHT_PER_BYTE_MAX - 1;
+    if (code < 0x20 || (code & 0xf800) === 0xd800) count++;
   }
-  return length;
+  return count;
 }

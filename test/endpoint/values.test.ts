@@ -17,6 +17,8 @@ import {
 import { broadcast as broadcastInTransaction } from "../../src/postgres.js";
 import { createPublisher } from "../../src/publisher.js";
 import { connect as connectInTest } from "../../src/testing/index.js";
+import { eventually, startRoom } from "../ai/chats.js";
+import { sdk7 } from "../ai/sdks.js";
 import { MemoryLogger } from "../support/channels/node.js";
 import { until } from "../support/wait.js";
 
@@ -340,4 +342,28 @@ describe("a view", () => {
     );
     expect(logger.at("error")).toEqual([]);
   });
+});
+
+it("an AI answer keeps a tool's result that JSON changes, and the loss is reported", async () => {
+  const answer = vi.fn(
+    () =>
+      new ReadableStream({
+        start(output) {
+          output.enqueue({ type: "tool-input-available", toolCallId: "a", toolName: "refund", input: {} });
+          output.enqueue({ type: "tool-output-available", toolCallId: "a", output: { fee: Number.NaN } });
+          output.enqueue({ type: "finish", finishReason: "stop" });
+          output.close();
+        },
+      }),
+  );
+  const chat = await startRoom(sdk7, answer);
+
+  await chat.refusalOf("chat_ask", { id: "q", parts: [{ type: "text", text: "Hello" }] });
+  await eventually(async () => Object(await chat.stored()).answer).toBe("done");
+
+  expect((await chat.stored()).messages.at(-1)).toMatchObject({ parts: [{ output: { fee: null } }] });
+  expect(answer).toHaveBeenCalledOnce();
+  expect(chat.logger.error.mock.calls).toEqual([
+    ["task lost a value", { topic: "ai", error: expect.stringContaining("is NaN") }],
+  ]);
 });

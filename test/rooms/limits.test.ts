@@ -279,3 +279,42 @@ it.each([2, 1])(
     expect((await set(node, "c", "a")).status).toBe("ok");
   },
 );
+
+describe.each([
+  ["keys", () => objectWith(50_010)],
+  ["objects", () => Object.fromEntries(Array.from({ length: 25_005 }, (_item, id) => [`k${id}`, [[]]]))],
+  ["bytes", () => ({ ...objectWith(10), text: "x".repeat(1_100_000) })],
+])("a stored room with too many %s", (_limit, make) => {
+  // biome-ignore lint/suspicious/noExplicitAny: each change has its own view of the state.
+  type Loose = any;
+
+  it.each<[string, (room: Loose, key: string) => unknown, string]>([
+    ["can be edited", ({ state }, key) => Reflect.set(state, key, 0), "ok"],
+    ["can be shrunk", ({ state }, key) => Reflect.deleteProperty(state, key), "ok"],
+    [
+      "can be shrunk after its keys were listed",
+      ({ state }, key) => Object.keys(state) && Reflect.deleteProperty(state, key),
+      "ok",
+    ],
+    [
+      "can be replaced by a smaller copy",
+      (room, key) => Reflect.set(room, "state", { ...room.state, [key]: undefined }),
+      "ok",
+    ],
+    ["can't grow", ({ state }) => Reflect.set(state, "more", [[]]), "error"],
+  ])("%s", async (_name, change, status) => {
+    const [key = ""] = Object.keys(make());
+    const large = channel()
+      .state(make)
+      .join(() => {})
+      .action("open", () => {})
+      .action("change", (room) => void change(room, key));
+
+    const earlier = await cluster().start(large, { rooms: { stateBytesMax: 4_000_000 } });
+    await settled(earlier.endpoint.room("room:1").call("open"));
+    await settled(earlier.endpoint.stop());
+
+    const { endpoint } = await cluster().start(large, { rooms: { stateBytesMax: 1_000_000 } });
+    expect(await settled(endpoint.room("room:1").call("change"))).toMatchObject({ status });
+  });
+});

@@ -53,3 +53,41 @@ describe("the state of a room", () => {
     expect(node.log.join()).toContain(place);
   });
 });
+
+// biome-ignore lint/suspicious/noExplicitAny: each action makes a mistake.
+it.each<[string, (room: any) => unknown, boolean]>([
+  ["reads a missing field", (room) => room.state.votes.length, true],
+  ["sets a key of a missing field", (room) => Object.assign(room.state.votes, { a: 1 }), true],
+  ["loops over a missing field", (room) => [...room.state.votes], true],
+  [
+    "destructures a missing field",
+    ({
+      state: {
+        votes: { a },
+      },
+    }) => a,
+    true,
+  ],
+  ["looks for a key in a missing field", (room) => "a" in room.state.votes, true],
+  ["misspells a timer", (room) => room.after(1, "rnig"), false],
+  ["misspells a task", (room) => room.start("sned"), false],
+  ["stores a Date", (room) => Object.assign(room.state, { at: new Date() }), false],
+  ["broadcasts a reserved event", (room) => room.broadcast("phx_close", {}), false],
+  ["is asynchronous", async () => {}, false],
+])("after a restart, the advice to migrate fits an action that %s", async (_mistake, action, isAdvised) => {
+  const poll = channel()
+    .state(() => ({}))
+    .join(() => {})
+    .action("open", () => {})
+    .action("act", action as () => undefined);
+
+  const earlier = await cluster().start(poll);
+  await settled(earlier.endpoint.room("room:1").call("open"));
+  await settled(earlier.endpoint.stop());
+
+  const node = await cluster().start(poll);
+  await settled(node.endpoint.room("room:1").call("act"));
+
+  expect(node.log.join()).toContain("action crashed");
+  expect(node.log.join().includes("migrate")).toBe(isAdvised);
+});

@@ -30,6 +30,8 @@ import { sizeOf } from "./state-size.js";
 
 const NO_KEYS: ReadonlySet<string> = new Set();
 
+const LARGE_FROM_BYTES = 50_000;
+
 /** Finalizes the values of one callback. */
 export class Finalizer {
   /** The inherited names that the callback has added as keys. Unless they were hidden, it may have read the inherited values before. */
@@ -39,6 +41,8 @@ export class Finalizer {
   /** The state has at least these. A value counts for each place that has it, so a thousand copies of a list are never made. */
   #bytes = 0;
   #containers = 0;
+  /** The copies of the application's large containers, which all their places share. */
+  #large: Map<Container, StateValue> | undefined = undefined;
 
   constructor(drafts: Drafts, bounds: StateBounds) {
     this.#drafts = drafts;
@@ -59,21 +63,31 @@ export class Finalizer {
     if (depth > DEPTH_MAX) throw new TooDeep();
 
     const draft = this.#drafts.draftOf(value);
-    if (draft === undefined) {
-      const origin = this.#drafts.originOf(value);
-      const finalized = this.#finalizeAll(value, origin ?? old, depth);
-      if (origin === undefined) this.#drafts.ownObjects.admit(value, finalized);
-      return finalized;
+    const earlier = draft === undefined ? this.#large?.get(value) : draft.finalized;
+
+    if (earlier !== undefined) {
+      this.#count(sizeOf(earlier).jsonBytes, sizeOf(earlier).containers);
+      return atDepth(earlier, depth);
     }
+    if (draft === undefined) return this.#finalizePlain(value, old, depth);
 
-    const { finalized: earlier } = draft;
-    if (earlier !== undefined) this.#count(sizeOf(earlier).jsonBytes, sizeOf(earlier).containers);
-    draft.finalized = earlier ?? this.#finalizeDraft(draft, depth);
+    draft.finalized = this.#finalizeDraft(draft, depth);
+    return depth > draft.depth ? atDepth(draft.finalized, depth) : draft.finalized;
+  }
 
-    // The containers that the draft has kept were checked only for its old depth.
-    const hasMoved = earlier !== undefined || depth > draft.depth;
-    if (hasMoved && depth + depthOf(plainOf(draft.finalized)) > DEPTH_MAX) throw new TooDeep();
-    return draft.finalized;
+  /** A copy of a container of the state, or one of the application's. */
+  #finalizePlain(container: Container, old: StateValue | undefined, depth: number): StateValue {
+    const bytesBefore = this.#bytes;
+    const origin = this.#drafts.originOf(container);
+    const finalized = this.#finalizeAll(container, origin ?? old, depth);
+    if (origin !== undefined) return finalized;
+
+    this.#drafts.ownObjects.admit(container, finalized);
+    if (this.#bytes - bytesBefore >= LARGE_FROM_BYTES) {
+      this.#large ??= new Map();
+      this.#large.set(container, finalized);
+    }
+    return finalized;
   }
 
   #count(bytes: number, containers = 0): void {
@@ -250,6 +264,12 @@ export class Finalizer {
 }
 
 type FinalizeValue = (key: string | number, value: unknown, old: StateValue | undefined) => StateValue;
+
+/** For a value whose containers were checked only for another depth. */
+function atDepth(value: StateValue, depth: number): StateValue {
+  if (depth + depthOf(plainOf(value)) > DEPTH_MAX) throw new TooDeep();
+  return value;
+}
 
 /** At least. */
 function bytesOfLeaf(value: unknown): number {
