@@ -225,11 +225,12 @@ const ways: Record<string, (scene: Scene, payload: Payload) => unknown> = {
   "ch.push": ({ push }) => push("plain", "push"),
   "ch.broadcast": ({ push }) => push("plain", "broadcast"),
   "a broadcast with history": ({ push }) => push("plain", "keep"),
-  intercept: ({ join, endpoint }) => join("plain").then(() => endpoint.broadcast("plain", "seen", {})),
+  intercept: ({ join, endpoint }) =>
+    join("plain").then(() => endpoint.broadcast("plain", "seen", {} as never)),
   "endpoint.broadcast": ({ join, endpoint }, payload) =>
-    join("plain").then(() => endpoint.broadcast("plain", "sent", payload)),
+    join("plain").then(() => endpoint.broadcast("plain", "sent", payload as never)),
   "endpoint.localBroadcast": ({ join, endpoint }, payload) =>
-    join("plain").then(() => endpoint.localBroadcast("plain", "sent", payload)),
+    join("plain").then(() => endpoint.localBroadcast("plain", "sent", payload as never)),
   "a presence's meta": ({ push }) => push("plain", "track"),
   "a presence's fetch": async ({ join, note }) => {
     const plain = await join("plain");

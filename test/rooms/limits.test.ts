@@ -305,7 +305,7 @@ describe.each([
   ])("%s", async (_name, change, status) => {
     const [key = ""] = Object.keys(make());
     const large = channel()
-      .state(make)
+      .state((): object => make())
       .join(() => {})
       .action("open", () => {})
       .action("change", (room) => void change(room, key));

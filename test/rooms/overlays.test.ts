@@ -13,7 +13,7 @@ import { stateAfter } from "../../src/rooms/state/next-version.js";
 import { keysIn, knownValueIn, Overlay, plainOf, type StateValue } from "../../src/rooms/state/overlay.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { edit } from "../../src/rooms/state/state.js";
-import { TooManyKeys } from "../../src/rooms/state/state-errors.js";
+import { StateTooLarge } from "../../src/rooms/state/state-errors.js";
 import { sizeAfter, sizeOf } from "../../src/rooms/state/state-size.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 import { rounds } from "../support/rounds.js";
@@ -233,7 +233,7 @@ describe("an overlay", () => {
     const full = act(deepFreeze(cardsOf(600)), add("a"), 601);
 
     expect(keysIn(full)).toHaveLength(601);
-    expect(() => act(full, add("b"), 601)).toThrow(TooManyKeys);
+    expect(() => act(full, add("b"), 601)).toThrow(StateTooLarge);
   });
 
   it("is logged as its cards by an action that hasn't touched it", () => {
