@@ -81,7 +81,7 @@ export class HandlerContext implements ChannelContext<Record<string, unknown>, R
     if (call?.message === undefined || call.message.ref === null) return undefined;
 
     // Without the payload, which a late reply would keep in memory.
-    const push = { ref: call.message.ref, event: call.message.event };
+    const push = { ref: call.message.ref };
     call.repliesLater = true;
     return { reply: (answer) => this.#channel.replyLater(push, toReply(answer) ?? OK) };
   }

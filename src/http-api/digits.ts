@@ -25,7 +25,7 @@ export class Digits {
     const text = toObjectJson(payload);
     shared(
       payload,
-      this.#mark === undefined ? text : text.replace(new RegExp(`"${this.#mark}(-?\\d+)"`, "g"), "$1"),
+      this.#mark === undefined ? text : text.replace(new RegExp(`"${this.#mark}(-?[\\d.]+)"`, "g"), "$1"),
     );
   }
 }

@@ -28,7 +28,8 @@ export async function readPresence(call: Call): Promise<HttpAnswer> {
   });
 
   // It has the fields that the application's `fetch` has added.
-  return json(200, Object(toSendable(page, { root: "page" })));
+  const onLoss = (cause: unknown): void => node.reportCrash(cause, topic);
+  return json(200, Object(toSendable(page, { root: "page", onLoss })));
 }
 
 /** `GET /history/TOPIC` */

@@ -1,5 +1,5 @@
 import type { FrameFormat } from "../channels/delivery/frame-format.js";
-import { shared } from "../channels/delivery/payload.js";
+import { asJson, shared, toJson } from "../channels/delivery/payload.js";
 import type { SessionWriter } from "../channels/delivery/session-writer.js";
 import { presenceDiff, presenceEvents, presenceMeta } from "../channels/protocol/presence.js";
 import type { PresenceMemory } from "../limits/presence-memory.js";
@@ -11,7 +11,7 @@ import { ChangeThrottle, type ThrottledSession } from "./change-throttle.js";
 import { type ClientUpdate, Delivery, listBytesMax } from "./delivery.js";
 import { type Fetched, type FetchedDiff, Fetcher } from "./fetcher.js";
 import { ListFeeds, type TopicSource } from "./list-feeds.js";
-import { ListSnapshot, stateToEncode } from "./list-snapshot.js";
+import { ListSnapshot } from "./list-snapshot.js";
 import type {
   PresenceFault,
   PresenceNode,
@@ -255,20 +255,14 @@ export class NodePresence {
     const { topic } = channel;
     const { entries, count } = this.#delivery.stateFor(topic);
     const isLarge = count !== undefined;
-    const send = (state: object): void =>
-      isLarge ? sendSharedState(channel, state) : channel.push(presenceEvents.state, state);
-
     this.#inOrder(
       topic,
       () => (isLarge ? this.fetcher.sharedState(topic, entries) : this.fetcher.state(topic, entries)),
-      (state) => {
-        try {
-          send(state);
-        } catch (cause) {
-          // As with a diff, the client gets the list without the fields of `fetch`.
-          this.reportCrash(cause, topic);
-          send(shared(stateToEncode(entries)));
-        }
+      (fetched) => {
+        const state = this.#encoded(topic, fetched);
+        if (isLarge) sendSharedState(channel, state);
+        else channel.push(presenceEvents.state, state);
+
         if (isLarge) channel.push(presenceEvents.count, count);
       },
     );
@@ -407,10 +401,17 @@ export class NodePresence {
     this.#context.logger.warn("presence list cut", { presence: name, topic, keys, listed, fix });
   }
 
+  /** As with a view, a field of `fetch` that JSON changes is sent all the same. Without those fields, clients could see more than they may. */
+  #encoded(topic: string, fetched: object): object {
+    const onLoss = (cause: unknown): void => this.reportCrash(cause, topic);
+    if (this.settings.fetch === undefined) return asJson(fetched);
+    return asJson(fetched, () => toJson(fetched, { root: "presences", onLoss }));
+  }
+
   #sendDiff(topic: string, diff: TopicDiff, fetched: FetchedDiff): void {
     const { pubsub } = this.#context;
     try {
-      pubsub.localBroadcast(topic, presenceEvents.diff, fetched);
+      pubsub.localBroadcast(topic, presenceEvents.diff, this.#encoded(topic, fetched));
     } catch (cause) {
       // `fetch` added a value that is not JSON. Clients need the diff to keep their lists correct.
       this.reportCrash(cause, topic);

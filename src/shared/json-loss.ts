@@ -23,24 +23,25 @@ function hiddenKindOf(object: {
   readonly then?: unknown;
   readonly [Symbol.toStringTag]?: string;
 }): string | undefined {
-  // JSON unwraps a boxed number or boolean.
-  if (Array.isArray(object) || object instanceof Number || object instanceof Boolean) return undefined;
+  if (Array.isArray(object)) return undefined;
   if (typeof object.then === "function") return "a promise that needs an await";
 
   // A built-in object hides its content even if someone has added a field, as upload libraries do with a `File`.
-  const tag = object[Symbol.toStringTag];
+  // A date only gets here as the result of a `toJSON`.
+  const tag = object instanceof Date ? "Date" : object[Symbol.toStringTag];
   const isHidden =
     (tag && tag in globalThis) ||
-    (Object.keys(object).length === 0 && hasMembers(Object.getPrototypeOf(object)));
+    (Object.keys(object).length === 0 && (tag || inheritsData(Object.getPrototypeOf(object))));
   return isHidden ? `of type ${tag ?? object.constructor?.name}` : undefined;
 }
 
-/** An instance with methods or getters but no fields keeps its content where JSON can't see it. */
-function hasMembers(prototype: object | null): boolean {
+/** An instance without fields may be empty. With getters or inherited data, it keeps its content where JSON can't see it. */
+function inheritsData(prototype: object | null): boolean {
   const parent = prototype && Object.getPrototypeOf(prototype);
   if (!parent) return false;
 
-  return Reflect.ownKeys(prototype).some((key) => key !== "constructor") || hasMembers(parent);
+  const members = Object.values(Object.getOwnPropertyDescriptors(prototype));
+  return members.some(({ value }) => typeof value !== "function") || inheritsData(parent);
 }
 
 export function describeLoss(field: string, loss: string): string {

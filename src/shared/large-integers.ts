@@ -21,7 +21,7 @@ export function quoteLargeIntegers(text: string, contentOf = (digits: string): s
   let isInString = false;
   return text.replace(TOKENS, (token) => {
     if (token === '"') isInString = !isInString;
-    if (isInString || !/^-?[1-9]\d+$/.test(token)) return token;
+    if (isInString || !/^-?[1-9]\d{15,}(\.\d+)?$/.test(token)) return token;
 
     return significantDigits(token) === significantDigits(`${Number(token)}`)
       ? token

@@ -2,7 +2,7 @@
  * Each value of the application passes `toSendable` before it becomes JSON for a client, the store or the HTTP API.
  *
  * A small push can make a handler put the same list into a thousand places, whose text would exhaust the heap. So the walk also weighs the
- * value, and stops at a limit. The weight is an estimate of the JSON's length: `VALUE_WEIGHT` for each value, plus its keys and strings.
+ * value, and stops at a limit. The weight is an estimate of the JSON's length: a fixed weight for each value, plus its keys and strings.
  */
 
 import { put } from "./json.js";
@@ -12,8 +12,12 @@ import { describeLoss, lossOf } from "./json-loss.js";
 export const VALUE_WEIGHT = 8;
 export const WEIGHT_MAX = 32_000_000;
 
-/** An escape such as `\u0001` has this many characters. A value weighs at most this much for each byte of its JSON, too. */
-export const WEIGHT_PER_BYTE_MAX = 6;
+/** An object or a list takes that much memory where the text is parsed again. */
+export const CONTAINER_WEIGHT = 64;
+const LONG_NUMBER_WEIGHT = 24;
+
+/** No value weighs more for each byte of its JSON. That's a list in a list. */
+export const WEIGHT_PER_BYTE_MAX = CONTAINER_WEIGHT / "[]".length;
 
 /** Looking for escapes takes as long as writing the text, so the strings before this weight count by their length. */
 const ESCAPES_FROM_WEIGHT = 5_000_000;
@@ -87,18 +91,23 @@ function addWeight(sum: number, value: unknown, max: number): number {
 
 function addLeaf(sum: number, value: unknown): number {
   if (typeof value === "string") return addText(sum + VALUE_WEIGHT, value);
-  if (typeof value === "number") return Number.isFinite(value) ? sum + VALUE_WEIGHT : GIVEN_UP;
+  if (typeof value === "number") return addNumber(sum, value);
   return typeof value === "boolean" || value === null ? sum + VALUE_WEIGHT : GIVEN_UP;
+}
+
+function addNumber(sum: number, value: number): number {
+  if ((value | 0) === value) return sum + VALUE_WEIGHT;
+  return Number.isFinite(value) ? sum + LONG_NUMBER_WEIGHT : GIVEN_UP;
 }
 
 function addText(sum: number, text: string): number {
   const total = sum + text.length;
-  return total < ESCAPES_FROM_WEIGHT ? total : total + escapesIn(text) * (WEIGHT_PER_BYTE_MAX - 1);
+  return total < ESCAPES_FROM_WEIGHT ? total : total + extraBytesOf(text);
 }
 
 function addContainer(sum: number, value: object, max: number, depth: number): number {
   if (depth === QUICK_DEPTH_MAX) return GIVEN_UP;
-  let total = sum + VALUE_WEIGHT;
+  let total = sum + CONTAINER_WEIGHT;
 
   if (Array.isArray(value)) {
     if ("toJSON" in value) return GIVEN_UP;
@@ -110,7 +119,7 @@ function addContainer(sum: number, value: object, max: number, depth: number): n
     return total;
   }
 
-  if (hasToJson(value)) return isValidDate(value) ? total + DATE_LENGTH : GIVEN_UP;
+  if (hasToJson(value)) return isValidDate(value) ? sum + DATE_WEIGHT : GIVEN_UP;
   if (value.constructor !== Object && (isError(value) || Symbol.toStringTag in value || "then" in value))
     return GIVEN_UP;
 
@@ -126,11 +135,11 @@ function addContainer(sum: number, value: object, max: number, depth: number): n
     if (total > max) return total;
   }
 
-  const isEmpty = total === sum + VALUE_WEIGHT;
+  const isEmpty = total === sum + CONTAINER_WEIGHT;
   return isEmpty && lossOf(value, value, true) !== undefined ? GIVEN_UP : total;
 }
 
-const DATE_LENGTH = "2000-01-01T00:00:00.000Z".length;
+const DATE_WEIGHT = VALUE_WEIGHT + "2000-01-01T00:00:00.000Z".length;
 
 function isValidDate(value: { toJSON(key: string): unknown }): boolean {
   return value.toJSON === Date.prototype.toJSON && value instanceof Date && !Number.isNaN(value.getTime());
@@ -184,7 +193,7 @@ class Conversion {
 
   #convertContainer(container: object, key: string | number): object {
     if (this.#parents.has(container)) throw new TypeError("it has a circular structure");
-    this.#weigh(container, VALUE_WEIGHT);
+    this.#weigh(container, CONTAINER_WEIGHT);
 
     this.#parents.set(container, key);
     const converted = Array.isArray(container)
@@ -254,13 +263,14 @@ function jsonOf(value: unknown, key: string | number): unknown {
   return typeof value === "bigint" ? (Object(value).toJSON?.call(value, String(key)) ?? value) : value;
 }
 
-/** An upper bound, which takes each control character and surrogate for an escape. */
-function escapesIn(text: string): number {
-  let count = 0;
+/** The bytes beyond one for each character. It takes each control character and surrogate for an escape such as `\u0001`. */
+function extraBytesOf(text: string): number {
+  let bytes = 0;
 
   for (let index = 0; index < text.length; index++) {
     const code = text.charCodeAt(index);
-    if (code < 0x20 || (code & 0xf800) === 0xd800) count++;
+    if (code < 0x20 || (code & 0xf800) === 0xd800) bytes += 5;
+    else if (code >= 0x80) bytes += code < 0x800 ? 1 : 2;
   }
-  return count;
+  return bytes;
 }

@@ -176,7 +176,7 @@ it("a value that JSON cannot write is named in the log", async () => {
   const { node, client } = await joined((ch) => ch.push("new_msg", { id: 1n }));
   client.send(go);
   expect(heads(await client.received())).toEqual(["1 1 room:1 phx_error"]);
-  expect(node.logger.lines[0]?.fields.error).toContain("BigInt");
+  expect(node.logger.lines[0]?.fields.error).toContain("bigint");
 });
 
 describe("an event without a handler", () => {

@@ -75,7 +75,7 @@ describe("a push", () => {
     await expect(one.push("echo", { deep })).rejects.toThrow(
       "nested too deep: the server accepts 512 levels",
     );
-    await expect(one.push("echo", { n: 1n })).rejects.toThrow("BigInt");
+    await expect(one.push("echo", { n: 1n })).rejects.toThrow("bigint");
     expect(await other.push("echo", { n: 1 })).toEqual({ payload: { n: 1 } });
     expect(endpoint.stats()).toMatchObject({ connects_total: 1, joins_total: 2 });
   });

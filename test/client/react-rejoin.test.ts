@@ -1,5 +1,5 @@
 import { createElement, StrictMode, useEffect } from "react";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { useChannel, useEventList, usePresence } from "../../src/react.js";
 import { openReactPage, type ReactPage } from "../support/browser/react-page.js";
 import { useLockedRooms } from "../support/clients/locked-rooms.js";
@@ -56,6 +56,23 @@ describe("useChannel", () => {
     await page.render(createElement(Room, { password: "right", isSubmitted: true }));
     await until(() => page.text === "joined", "the page shows the room");
     expect(joins).toEqual(["room:a wrong", "room:a right"]);
+  });
+
+  it("shows the error of params that JSON cannot carry, and joins once they're corrected", async () => {
+    const warn = vi.spyOn(console, "warn").mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    const { client } = await open();
+    const Room = ({ place }: { place: number }) => {
+      const params = { password: "right", place };
+      const { status, error } = useChannel(client, "room:a", params);
+      return error?.reason ?? status;
+    };
+
+    await page.render(createElement(Room, { place: Number.NaN }));
+    await until(() => page.text.includes("params.place is NaN"), "the page shows the error");
+
+    await page.render(createElement(Room, { place: 1 }));
+    await until(() => page.text === "joined", "the page shows the room");
   });
 
   it("passes the timeout and the signal of a push", async () => {

@@ -124,11 +124,11 @@ it.each([`"payload":{"id":${ID}}`, `"payload":{"id":1},"assigns":{"user": -${ID}
 describe("JavaScript gets the digits as a string", () => {
   const numbers = `[9007199254740991,${2 ** 60},1000000000000000000000,0.12345678901234567,1.2345678901234567e+25]`;
   const text = String.raw`"a \" : ${ID} \\"`;
-  const payload = `{"text":${text},"id": ${ID},"next":[9007199254740993,-${ID}],"numbers":${numbers}}`;
+  const payload = `{"text":${text},"id": ${ID},"next":[9007199254740993,-${ID},${ID}.00],"numbers":${numbers}}`;
   const expected = {
     text: JSON.parse(text),
     id: ID,
-    next: ["9007199254740993", `-${ID}`],
+    next: ["9007199254740993", `-${ID}`, `${ID}.00`],
     numbers: JSON.parse(numbers),
   };
 

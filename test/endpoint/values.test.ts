@@ -68,6 +68,7 @@ const lost: Record<string, () => unknown> = {
   "a query that wasn't awaited": () => [{ table: "cards", ["th" + "en"]() {} }],
   "an instance with only private fields": () => new Euro(),
   "an object that only inherits": () => Object.create({ size: 1 }),
+  "a date from toJSON": () => ({ toJSON: () => new Date(0) }),
   "NaN in an instance": () => Object.assign(new Row(), { id: Number.NaN }),
   "a Set from toJSON": () => ({ toJSON: () => ({ tags: new Set([1]) }) }),
 };
@@ -77,7 +78,13 @@ const kept: Record<string, [make: () => unknown, arrives: unknown]> = {
   "a number above 2^53": [() => [2 ** 60, 1e21, 0.1 + 0.2], [2 ** 60, 1e21, 0.1 + 0.2]],
   "undefined in an object": [() => ({ a: undefined, b: 1 }), { b: 1 }],
   "an instance": [() => new Row(), { id: 1 }],
-  "an empty instance": [() => new (class Nothing {})(), {}],
+  "an empty instance": [
+    () =>
+      new (class Interval {
+        toPostgres() {}
+      })(),
+    {},
+  ],
   "an object without a prototype": [() => Object.create(null), {}],
   "a valid date": [() => new Date(0), "1970-01-01T00:00:00.000Z"],
   toJSON: [() => Object.assign(new Map(), { toJSON: () => [1] }), [1]],
@@ -97,7 +104,12 @@ async function open(payload: Payload) {
   const named = presence<Payload, Payload>({
     name: "named",
     fetch: (_topic, list) =>
-      Object.fromEntries(Object.entries(list).map(([id, one]) => [id, { ...one, ...payload }])),
+      Object.fromEntries(
+        Object.entries(list).map(([id, one]) => [
+          id,
+          { ...one, metas: one.metas.map(({ phx_ref }) => ({ phx_ref })), ...payload },
+        ]),
+      ),
   });
 
   const plain = channel<Record<string, object>>()
@@ -108,12 +120,12 @@ async function open(payload: Payload) {
     .on("reply", () => payload)
     .on("error", () => error(payload))
     .on("stop", () => stop("normal", payload))
-    .on("later", (ch) => ch.socketRef()?.reply(payload))
+    .on("later", (ch) => void setTimeout(ch.socketRef()?.reply ?? expect.unreachable, 0, payload))
     .on("push", (ch) => ch.push("sent", payload))
     .on("broadcast", (ch) => ch.broadcast("sent", payload))
     .on("keep", (ch) => ch.broadcast("kept", payload))
     .on("track", (ch) => void (people.track(ch, "ada", payload).ok && note(people.list(ch))))
-    .on("fetch", (ch) => void named.track(ch, "ada", {}));
+    .on("fetch", (ch) => void named.track(ch, "ada", { email: "secret" }));
 
   const room = channel<Record<string, object>>()
     .state(() => ({}))
@@ -232,11 +244,6 @@ const ways: Record<string, (scene: Scene, payload: Payload) => unknown> = {
   "endpoint.localBroadcast": ({ join, endpoint }, payload) =>
     join("plain").then(() => endpoint.localBroadcast("plain", "sent", payload as never)),
   "a presence's meta": ({ push }) => push("plain", "track"),
-  "a presence's fetch": async ({ join, note }) => {
-    const plain = await join("plain");
-    plain.on("presence_diff", note);
-    await plain.push("fetch");
-  },
 
   "an action's reply": ({ push }) => push("room", "reply"),
   "room.broadcast": ({ push }) => push("room", "broadcast"),
@@ -367,4 +374,24 @@ it("an AI answer keeps a tool's result that JSON changes, and the loss is report
   expect(chat.logger.error.mock.calls).toEqual([
     ["task lost a value", { topic: "ai", error: expect.stringContaining("is NaN") }],
   ]);
+});
+
+it("a presence is sent as fetch has made it, even with a value that JSON changes, and the loss is reported", async () => {
+  const { join, note, arrived, errors } = await open({ [FIELD]: Number.NaN });
+  const plain = await join("plain");
+  plain.on("presence_diff", note);
+  await plain.push("fetch");
+
+  await until(() => arrived.length > 0 && errors.length > 0, "the diff arrives, and onError is called");
+  expect(arrived).toEqual([
+    { joins: { ada: { metas: [{ phx_ref: expect.any(String) }], [FIELD]: null } }, leaves: {} },
+  ]);
+  expect(errors.map(messageOf)).toEqual([expect.stringContaining(FIELD)]);
+});
+
+it("the log of a refused broadcast has the application's line", async () => {
+  const { push, logger } = await open({ [FIELD]: Number.NaN });
+  await push("plain", "broadcast").catch(responseOf);
+
+  expect(inspect(logger.lines, { depth: null })).toContain("values.test.ts");
 });

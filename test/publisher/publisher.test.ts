@@ -259,7 +259,7 @@ describe("the publisher", () => {
     await expect(call({ key: `${key}\n` })).rejects.toSatisfy((error) => !String(error).includes(key));
     await expect(call({ url: "ws://127.0.0.1:4000/socket" })).rejects.toThrow("url must be");
     await expect(call({}, new Uint8Array(1))).rejects.toThrow("not bytes");
-    await expect(call({}, { n: 1n })).rejects.toThrow("BigInt");
+    await expect(call({}, { n: 1n })).rejects.toThrow("bigint");
     expect(() => call({ retries: -1 })).toThrow("retries must be");
     expect(() => call({ timeoutMs: Number.POSITIVE_INFINITY })).toThrow("timeoutMs must be");
     expect(send).not.toHaveBeenCalled();

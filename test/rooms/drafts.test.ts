@@ -6,7 +6,7 @@ import { channel } from "simurgh";
 import { afterEach, describe, expect, it } from "vitest";
 import { z } from "zod";
 import { applyChanges } from "../../src/rooms/state/changes.js";
-import { CopyChoice, EARLY_RUNS } from "../../src/rooms/state/copy-choice.js";
+import { CopyChoice } from "../../src/rooms/state/copy-choice.js";
 import { diff } from "../../src/rooms/state/diff.js";
 import { keepEqualContainers } from "../../src/rooms/state/equal-containers.js";
 import { keysOf } from "../../src/rooms/state/large-objects.js";
@@ -540,10 +540,10 @@ describe("an action", () => {
     expect(Serializer.prototype.writeValue).toBe(writeValue);
   });
 
-  it("gets plain objects for a state of 1,000 values after its first runs, which stay its own afterwards", () => {
+  it("gets plain objects once it has used much of a small state, which stay its own afterwards", () => {
     const state = deepFreeze({ list: padding.slice(2) });
     const choice = new CopyChoice();
-    for (let run = 0; run < EARLY_RUNS; run++) change(state, () => {}, choice);
+    change(state, (given) => Array.from({ length: 600 }, () => given.list), choice);
 
     const { result: kept } = change(state, (given) => given, choice);
 

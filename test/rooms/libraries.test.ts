@@ -4,7 +4,6 @@ import { types } from "node:util";
 import _ from "lodash";
 import { channel } from "simurgh";
 import { describe, expect, it } from "vitest";
-import { EARLY_RUNS } from "../../src/rooms/state/copy-choice.js";
 import { libraries } from "../fixtures/large-objects/readers.mjs";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
@@ -38,7 +37,8 @@ describe.each([
     let room = board();
     for (const [name, use] of Object.entries(libraries)) {
       room = room.action(name, ({ state }, payload) => {
-        if (Object(payload).isWarmUp) return void [1, 2].map(() => JSON.stringify(state));
+        if (Object(payload).isWarmUp)
+          return void Array.from({ length: count > 5 ? 2 : 10 }, () => JSON.stringify(state));
 
         state.result = use(state.cards);
         return { isDraft: types.isProxy(state) };
@@ -49,10 +49,7 @@ describe.each([
 
     for (const [index, name] of Object.keys(libraries).entries()) {
       const handle = endpoint.room(`room:${index}`);
-      const warmUps = isDraft ? 0 : count > 5 ? 1 : EARLY_RUNS;
-      await settled(
-        Promise.all(Array.from({ length: warmUps }, () => handle.call(name, { isWarmUp: true }))),
-      );
+      if (!isDraft) await settled(handle.call(name, { isWarmUp: true }));
 
       const touched = handle.call("touch");
       if (commit === "its own commit") await settled(touched);

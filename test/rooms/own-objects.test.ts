@@ -16,14 +16,18 @@ const store: Body = (room, shared) => {
   room.state.player = { ...shared };
 };
 
-async function open(body: Body, { padding = 0, warmUps = 0, isLoaded = false } = {}) {
+async function open(body: Body, { padding = 0, warmUps = 0, reads = 0, isLoaded = false } = {}) {
   const shared = createShared();
   const card = z.object({ card: z.string() });
   const game = channel()
     .state((): Loose => ({ list: [], padding: Array(padding).fill({}), ...(isLoaded && shared) }))
     .join(() => {})
     .task("play", { retryMs: 0 }, (task) => task.update((room) => void body(room, shared, task.key)))
-    .action("play", card, (room, { card }) => (card === "" ? undefined : (body(room, shared, card) as Loose)))
+    .action("play", card, (room, { card }) =>
+      card === ""
+        ? void Array.from({ length: reads }, () => room.state.list)
+        : (body(room, shared, card) as Loose),
+    )
     .action("start", card, (room, { card }) => room.start("play", card))
     .action("sit", (room) => void store(room, shared, ""));
   const node = await cluster().start(game);
@@ -73,7 +77,7 @@ const beforeStoring: Body = (room, shared, card) => {
 async function expectRefusal({ call, stateOf, log }: Awaited<ReturnType<typeof open>>, action: string) {
   expect(await call("room:2", action, "bob's")).toMatchObject({ response: { reason: "action crashed" } });
   expect(await stateOf("room:2")).toBeUndefined();
-  expect(log()).toContain("is a shared object");
+  expect(log()).toContain("a shared object");
 }
 
 describe.each([
@@ -82,7 +86,7 @@ describe.each([
 ])("in %s, a later room's action fails", (_size, size) => {
   describe.each(Object.entries(throughState))("after %s", (_name, body) => {
     it.each(["play", "sit"])("if it is %s", async (action) => {
-      const scene = await open(body, size);
+      const scene = await open(body, { ...size, warmUps: 150 });
       expect(await scene.call("room:1", "play", "ada's")).toMatchObject({ status: "ok" });
 
       await expectRefusal(scene, action);
@@ -100,15 +104,15 @@ describe.each([
   describe.each([...Object.entries(throughState), ["a push before storing", beforeStoring] as const])(
     "after %s",
     (_name, body) => {
-      it("in an action that has run often", async () => {
-        const scene = await open(body, { ...size, warmUps: 150 });
+      it("in an action that gets plain copies", async () => {
+        const scene = await open(body, { ...size, warmUps: 1, reads: 5_000 });
         await scene.call("room:1", "play", "ada's");
 
         await expectRefusal(scene, "play");
       });
 
       it("in such an action, if the object has been stored before", async () => {
-        const scene = await open(body, { ...size, warmUps: 150 });
+        const scene = await open(body, { ...size, warmUps: 1, reads: 5_000 });
         await scene.call("room:3", "sit");
         await scene.call("room:1", "play", "ada's");
 
@@ -152,8 +156,8 @@ it("a schema's default isn't handed to another room", async () => {
 });
 
 describe.each([
-  ["the first runs", {}],
-  ["later runs", { warmUps: 150 }],
+  ["a draft", {}],
+  ["plain copies", { warmUps: 1, reads: 5_000 }],
   ["a large state", { padding: 1_001 }],
 ])("in %s, it keeps working to", (_when, options) => {
   it.each<[string, Body, object]>([
@@ -241,4 +245,45 @@ it("a task can store its own object after each change, and an initializer one fr
       progress: { steps: [1, 0, 2, 0] },
     });
   }
+});
+
+it("a later room's action fails even if it would store only a copy of what has changed", async () => {
+  const scene = await open((room, shared, card) => {
+    room.state.player = { ...shared };
+    room.state.player.hand.push(card);
+    room.state.player.hand = room.state.player.hand.slice(-5);
+  });
+  await scene.call("room:1", "play", "ada's");
+
+  await expectRefusal(scene, "play");
+});
+
+it("a sealed object isn't handed on", async () => {
+  const scene = await open(throughState["a field"] as Body);
+  Object.seal(scene.shared.profile);
+  await scene.call("room:1", "play", "ada's");
+
+  await expectRefusal(scene, "sit");
+});
+
+it("migrate doesn't hand one room's data to the next", async () => {
+  const shared = createShared();
+  const game = (options = {}) =>
+    channel()
+      .state((topic): Loose => ({ topic }), options)
+      .join(() => {})
+      .action("look", () => {});
+  const migrate = ({ topic }: Loose) => {
+    const player: Loose = { ...shared };
+    player.hand.push(topic);
+    return { player };
+  };
+
+  const earlier = await cluster().start(game());
+  for (const topic of ["room:1", "room:2"]) await settled(earlier.endpoint.room(topic).call("look"));
+  await settled(earlier.endpoint.stop());
+  const { endpoint } = await cluster().start(game({ version: 2, migrate }));
+
+  await settled(endpoint.room("room:1").state());
+  await expect(settled(endpoint.room("room:2").state())).rejects.toThrow("a shared object");
 });

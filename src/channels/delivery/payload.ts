@@ -2,6 +2,8 @@ import { SimurghError } from "../../shared/errors.js";
 import { parseKeepingDigits } from "../../shared/large-integers.js";
 import { LossyValue, type SendOptions, toSendable } from "../../shared/sendable.js";
 
+const STACK_FRAMES_MAX = 25;
+
 /** The bytes of a payload; undefined: it is sent as JSON, which would write an ArrayBuffer as `{}`. */
 export function bytesOf(payload: unknown): Uint8Array | undefined {
   if (payload instanceof Uint8Array) return payload;
@@ -13,7 +15,12 @@ export function toJson(value: unknown, options?: SendOptions): string {
   try {
     return JSON.stringify(toSendable(value, options));
   } catch (cause) {
-    throw notJson(cause);
+    // The default of ten frames would end before the application's.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = STACK_FRAMES_MAX;
+    const error = notJson(cause);
+    Error.stackTraceLimit = stackTraceLimit;
+    throw error;
   }
 }
 
@@ -54,8 +61,8 @@ export function shared(payload: object, json = JSON.stringify(payload)): object 
 }
 
 /** Like `shared`, for a payload that may be shared already. */
-export function asJson(payload: object): object {
-  return sharedTexts.has(payload) ? payload : shared(payload);
+export function asJson(payload: object, write: (payload: object) => string = JSON.stringify): object {
+  return sharedTexts.has(payload) ? payload : shared(payload, write(payload));
 }
 
 /** A string, or white space outside of strings. */

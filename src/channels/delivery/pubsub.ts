@@ -53,7 +53,6 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   readonly nodeName: string;
   /** `publish` and `publishLocally` check their names. The other methods also serve the nodes, so their callers must check. */
   readonly names = new ReservedNames();
-  /** For all that the application sends on this node, except from rooms. */
   readonly #adapter: PubSubAdapter;
   readonly #context: PubSubContext;
   /** For lines of this registry; the adapter has its own logger. */

@@ -2,18 +2,21 @@ import { toJson } from "../../channels/delivery/payload.js";
 import type { Json } from "../../shared/json.js";
 import { isPromise } from "../../shared/result.js";
 import {
+  CONTAINER_WEIGHT,
   type LossyValue,
   TooLarge,
   toSendable,
   VALUE_WEIGHT,
   WEIGHT_MAX,
-  WEIGHT_PER_BYTE_MAX,
 } from "../../shared/sendable.js";
 import type { JsonContainer } from "../state/changes.js";
 import { INHERITED_VALUES } from "../state/inherited-names.js";
 
 /** A deeper value may contain itself. */
 const DEPTH_MAX = 200;
+
+/** The weights here count each character once, but JSON can write it as `\u0001`. */
+const ESCAPE_LENGTH = 6;
 
 /** Lists and objects that were found to be plain JSON, and deeply frozen, with their weights. `Object.isFrozen` says neither. */
 const constants = new WeakMap<object, number>();
@@ -63,7 +66,7 @@ export function viewToJson(result: unknown, options: ViewOptions = {}): Json {
 
   // Only `toSendable` finds the path of a loss, and looks for escapes.
   const needsWalk =
-    (conversion.hasLoss && onLoss !== undefined) || conversion.weight * WEIGHT_PER_BYTE_MAX > weightMax;
+    (conversion.hasLoss && onLoss !== undefined) || conversion.weight * ESCAPE_LENGTH > weightMax;
   if (needsWalk) toSendable(result, checks);
   return json ?? null;
 }
@@ -82,7 +85,7 @@ class ViewConversion {
   /** Undefined for values that JSON leaves out. */
   convert(value: unknown, key: string | number, depth: number): Json | undefined {
     const weight = weightIfFrozen(value, depth);
-    this.#weigh(weight ?? VALUE_WEIGHT);
+    this.#weigh(weight ?? CONTAINER_WEIGHT);
 
     // `weightIfFrozen` has found that it's JSON.
     if (weight !== undefined) return value as Json;
@@ -148,7 +151,7 @@ function weightIfFrozen(value: unknown, depth: number): number | undefined {
     ? [...value]
     : keys.map((key) => Object.getOwnPropertyDescriptor(value, key)?.value);
 
-  let weight = keys.reduce((sum, key) => sum + key.length, VALUE_WEIGHT);
+  let weight = keys.reduce((sum, key) => sum + key.length, CONTAINER_WEIGHT);
   for (const child of children) {
     const childWeight = weightIfFrozen(child, depth + 1);
     if (childWeight === undefined) return undefined;

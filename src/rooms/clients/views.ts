@@ -1,7 +1,7 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Json } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
-import { type LossyValue, WEIGHT_MAX, WEIGHT_PER_BYTE_MAX } from "../../shared/sendable.js";
+import { type LossyValue, WEIGHT_MAX } from "../../shared/sendable.js";
 import { withOwnAssigns } from "../members/own-assigns.js";
 import type { Viewer } from "../room-types.js";
 import { namesOfUser } from "../state/inherited-names.js";
@@ -112,7 +112,7 @@ export class Views {
 
   #toJson(result: unknown, refusesInherited: boolean): Json {
     // A view may always show the whole state.
-    const weightMax = WEIGHT_MAX + sizeOf(this.#state).jsonBytes * WEIGHT_PER_BYTE_MAX;
+    const weightMax = WEIGHT_MAX + sizeOf(this.#state).heapBytes;
     return viewToJson(requireSync("view", result) ?? null, {
       refusesInherited,
       weightMax,

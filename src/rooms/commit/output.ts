@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { bytesOf, toJson } from "../../channels/delivery/payload.js";
 import { Reply, Stop, toReply } from "../../shared/result.js";
-import { TooLarge, VALUE_WEIGHT, WEIGHT_MAX, WEIGHT_PER_BYTE_MAX } from "../../shared/sendable.js";
+import { TooLarge, WEIGHT_MAX, WEIGHT_PER_BYTE_MAX } from "../../shared/sendable.js";
 
 /** The reply of a callback without a result. */
 export const DONE = new Reply("ok", undefined);
@@ -19,7 +19,7 @@ export function encodeOutput(
   if (bytesMax < 0) return TOO_LARGE;
 
   try {
-    const text = encode(Math.min(VALUE_WEIGHT + bytesMax * WEIGHT_PER_BYTE_MAX, WEIGHT_MAX));
+    const text = encode(Math.min(bytesMax * WEIGHT_PER_BYTE_MAX, WEIGHT_MAX));
     return { text, bytes: Buffer.byteLength(text) };
   } catch (error) {
     if (Object(error).cause instanceof TooLarge) return TOO_LARGE;

@@ -13,6 +13,7 @@ import { visibleOf } from "../members/members.js";
 import type { Job, RoomMember } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
+import type { Drafts } from "../state/draft.js";
 import { reportLoss } from "./crashes.js";
 import { encodeOutput } from "./output.js";
 
@@ -51,7 +52,8 @@ export interface Scene {
 export class RoomChange implements UntypedRoom {
   readonly topic: string;
   readonly now: number;
-  state: unknown;
+  #state: unknown;
+  readonly #drafts: Pick<Drafts, "watch">;
   readonly #definition: RoomDefinition;
   readonly #scene: Scene;
   readonly #context: RoomContext;
@@ -66,12 +68,13 @@ export class RoomChange implements UntypedRoom {
   /** Undefined until the callback reads them. */
   #members: readonly Member[] | undefined = undefined;
 
-  constructor(scene: Scene, state: unknown, context: RoomContext) {
+  constructor(scene: Scene, state: unknown, drafts: Pick<Drafts, "watch">, context: RoomContext) {
     this.#context = context;
     this.#scene = scene;
     this.#definition = scene.definition;
     this.topic = scene.topic;
-    this.state = state;
+    this.#state = state;
+    this.#drafts = drafts;
     this.now = scene.nowMs;
   }
 
@@ -91,6 +94,15 @@ export class RoomChange implements UntypedRoom {
   static callerOf(room: object): Caller | undefined {
     if (#scene in room) return room.#scene.caller;
     throw new TypeError("not the room of an action");
+  }
+
+  get state(): unknown {
+    return this.#state;
+  }
+
+  set state(state: unknown) {
+    this.#drafts.watch(state);
+    this.#state = state;
   }
 
   get members(): readonly Member[] {

@@ -1,15 +1,16 @@
 import type { RoomDefinition } from "../../channels/room-definition.js";
 
-/** A state with up to this many values is always worth a copy, which costs less than a commit. */
+/** A state with up to this many values is cheap to copy, compared to a commit. */
 const SMALL_VALUES_MAX = 1_000;
+
+/** Below this cost, a draft is used even if a copy would be faster, because only a draft sees the objects that a callback assigns. */
+const CHEAP_DRAFT_COST = 200;
 
 /** Using a property of a draft takes about as long as copying and finalizing this many values. */
 const VALUES_PER_USE = 2;
 
 /** Only a draft can count uses. Each run lowers the measured cost by this share of a copy's cost, so a draft is tried again in time. */
 const DECAY = 0.01;
-
-export const EARLY_RUNS = 100;
 
 const choices = new WeakMap<RoomDefinition, Map<string, CopyChoice>>();
 
@@ -20,7 +21,6 @@ const choices = new WeakMap<RoomDefinition, Map<string, CopyChoice>>();
 export class CopyChoice {
   /** What a draft has cost lately, in values that could be copied in that time. */
   #draftCost = 0;
-  #runs = 0;
 
   /** The same for all rooms of a channel, so that a new room begins with what the others have shown. */
   static of(definition: RoomDefinition, callbackName: string): CopyChoice {
@@ -33,20 +33,16 @@ export class CopyChoice {
     return choice;
   }
 
-  /** Whether the latest run is one of the callback's first. Those get a cheap draft even of a small state, for `OwnObjects.watch`. */
-  get isEarly(): boolean {
-    return this.#runs <= EARLY_RUNS;
-  }
-
-  /** Call it once for each run, with the number of values in the state. A task isn't watched, because it may keep a part and clone it later. */
-  choosesCopy(values: number, mayWatch: boolean): boolean {
-    this.#runs++;
-    if (mayWatch && this.isEarly && this.#draftCost < SMALL_VALUES_MAX) return false;
-
-    const valuesMax = Math.max(this.#draftCost, SMALL_VALUES_MAX);
+  /**
+   * Call it once for each run, with the number of values in the state. A task gets a copy of any small state, because it may keep a part
+   * and clone it later.
+   */
+  choosesCopy(values: number, isTask: boolean): boolean {
+    const valuesMax = isTask ? Math.max(this.#draftCost, SMALL_VALUES_MAX) : this.#draftCost;
+    const isDraftCheap = !isTask && this.#draftCost < CHEAP_DRAFT_COST;
 
     this.#draftCost -= Math.min(values, valuesMax) * DECAY;
-    return values <= valuesMax;
+    return values <= valuesMax && !isDraftCheap;
   }
 
   /** A run has used the properties of its drafts this often. */

@@ -30,14 +30,12 @@ export class Drafts {
   readonly #seen = new Map<object, Draft | "added">();
   /** The containers of the state, by their plain copies. */
   readonly #origins = new Map<object, StateValue>();
-  readonly #isWatching: boolean;
   readonly names: HiddenNames;
   readonly ownObjects: OwnObjects;
   /** How often the callback has read, tested or set a property of a draft. */
   uses = 0;
 
-  constructor(names: HiddenNames, ownObjects: OwnObjects, isWatching = false) {
-    this.#isWatching = isWatching;
+  constructor(names: HiddenNames, ownObjects: OwnObjects) {
     this.names = names;
     this.ownObjects = ownObjects;
   }
@@ -108,25 +106,12 @@ export class Drafts {
     if (!isContainer(value) || this.#seen.has(value)) return;
 
     this.#seen.set(value, "added");
-    if (this.#isWatching) this.#watch(value);
+    this.watch(value);
     this.names.adopt(value, (container) => this.draftOf(container) === undefined);
   }
 
-  /** Notices when the callback replaces the whole state. */
-  watchStateOf(room: { state: unknown }): void {
-    if (!this.#isWatching) return;
-
-    let { state } = room;
-    Object.defineProperty(room, "state", {
-      get: () => state,
-      set: (value) => {
-        state = value;
-        this.#watch(value);
-      },
-    });
-  }
-
-  #watch(value: unknown): void {
+  /** The callback has put a value into the state, or made it the state. */
+  watch(value: unknown): void {
     this.ownObjects.watch(value, (container) => !this.draftOf(container) && !this.#origins.has(container));
   }
 

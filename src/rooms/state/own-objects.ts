@@ -39,10 +39,11 @@ class Itself {
 class Memories extends Itself {
   /** For the initializer below. Assigning the field afterwards would double the cost for an object that a spread has made. */
   static #next: Memory = null;
+  static readonly #ofSealed = new WeakMap<Container, Memory>();
   #memory = Memories.#next;
 
   static get(container: Container): Memory | undefined {
-    return #memory in container ? container.#memory : undefined;
+    return #memory in container ? container.#memory : Memories.#ofSealed.get(container);
   }
 
   static set(container: Container, memory: Memory): void {
@@ -52,6 +53,8 @@ class Memories extends Itself {
       Memories.#next = memory;
       new Memories(container);
       Memories.#next = null;
+    } else if (!Object.isFrozen(container)) {
+      Memories.#ofSealed.set(container, memory);
     }
   }
 }
@@ -71,26 +74,33 @@ export class OwnObjects {
     return this.#task ?? this;
   }
 
-  /** Notes a value that has just been put into the state. Without that, a change in the first run that stores it would pass for its content. */
+  /**
+   * Notes a value that is being put into the state, so that a later change doesn't pass for its content. Throws if it can hold what another
+   * callback has put there, because the callback could copy that.
+   */
   watch(value: unknown, isOwn: (container: Container) => boolean, depth = 0): void {
     if (!isContainer(value) || depth > DEPTH_MAX || !isOwn(value) || this.#watched?.has(value)) return;
     if (!Array.isArray(value) && !isPlainObject(value)) return;
 
+    const memory = Memories.get(value);
+    if (memory instanceof Owned && memory.stored === undefined && !this.#owns(memory))
+      throw new TypeError(`the assigned value ${new SharedObject().message}`);
+
     const content = contentOf(value);
     this.#watched ??= new Map();
     this.#watched.set(value, content);
-    for (const child of content) this.watch(child, isOwn, depth + 1);
+    for (const child of content) if (isContainer(child)) this.watch(child, isOwn, depth + 1);
   }
 
   /** Call it when the callback is done, even if its change is discarded. */
   noteChanges(): void {
-    for (const [container, content] of this.#watched ?? []) {
-      if (areSame(contentOf(container), content)) continue;
+    this.#watched?.forEach((content, container) => {
+      if (hasContent(container, content)) return;
 
       const memory = Memories.get(container);
       const mayBeOwn = memory === undefined || this.#owns(memory);
       Memories.set(container, mayBeOwn ? new Owned(this.#owner) : SPOILED);
-    }
+    });
     this.#watched = undefined;
   }
 
@@ -117,7 +127,7 @@ export class OwnObjects {
   }
 }
 
-/** An initializer or `migrate` can't change an object through the state, and may return one from a cache that changes. */
+/** An initializer may return an object from a cache that changes, so only a change by a callback counts. */
 export class LoadedObjects extends OwnObjects {
   override admit(container: Container, stored: StateValue): void {
     const memory = Memories.get(container);
@@ -131,12 +141,23 @@ function storedIn(memory: Memory): StateValue | undefined {
 }
 
 function contentOf(container: Container): unknown[] {
-  const values = Object.values(container);
-  return Array.isArray(container) ? values : values.concat(Object.keys(container));
+  if (Array.isArray(container)) return Object.values(container);
+
+  const content: unknown[] = [];
+  // The object has this key.
+  for (const key in container) content.push(key, container[key as keyof object]);
+  return content;
 }
 
-function areSame(one: readonly unknown[], other: readonly unknown[]): boolean {
-  return one.length === other.length && one.every((item, index) => Object.is(item, other[index]));
+function hasContent(container: Container, content: readonly unknown[]): boolean {
+  if (Array.isArray(container))
+    return container.length === content.length && content.every((item, index) => item === container[index]);
+
+  let index = 0;
+  // As above.
+  for (const key in container)
+    if (key !== content[index++] || container[key as keyof object] !== content[index++]) return false;
+  return index === content.length;
 }
 
 function areEqual(one: Json | undefined, other: Json | undefined): boolean {

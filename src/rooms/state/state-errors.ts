@@ -44,7 +44,7 @@ export class NotJson extends InvalidValue {
 export class SharedObject extends InvalidValue {
   constructor() {
     super(
-      "is a shared object, such as a constant, that has been changed and may hold another room's data: " +
+      "is or has a shared object, such as a constant, that has been changed and may hold another room's data: " +
         "store a copy made with structuredClone(…), and restart the node",
     );
   }

@@ -52,7 +52,8 @@ export interface EditRequest<Result> {
   readonly choice: CopyChoice;
   /** True: the callback gets a plain copy even if a draft would be faster. */
   readonly needsCopy?: boolean;
-  callback(state: unknown, drafts: Pick<Drafts, "watchStateOf">): Edit<Result, unknown>;
+  /** It calls `watch` with each value that it makes the whole state. */
+  callback(state: unknown, drafts: Pick<Drafts, "watch">): Edit<Result, unknown>;
 }
 
 type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, StateValue> } | { readonly cause: unknown });
@@ -65,7 +66,7 @@ type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, StateValue> } | { r
  */
 export function edit<Result>(request: EditRequest<Result>): Edit<Result, StateValue> {
   const { state, input, choice, needsCopy } = request;
-  const prefersCopy = needsCopy || choice.choosesCopy(sizeOf(state).values, request.task === undefined);
+  const prefersCopy = needsCopy || choice.choosesCopy(sizeOf(state).values, request.task !== undefined);
 
   const namesInCall = namesInTexts(input);
   const ownNames = namesInCall.length === 0 ? [] : (request.ownNames?.() ?? []);
@@ -91,11 +92,7 @@ function run<Result>(
   hidden: readonly string[],
   usesCopy: boolean,
 ): Run<Result> {
-  const drafts = new Drafts(
-    new HiddenNames(hidden),
-    new OwnObjects(request.task),
-    request.choice.isEarly && !request.needsCopy,
-  );
+  const drafts = new Drafts(new HiddenNames(hidden), new OwnObjects(request.task));
   const finalizer = new Finalizer(drafts, request.bounds);
 
   try {
@@ -166,11 +163,11 @@ function messageOf(cause: unknown): string {
 
 const UNBOUNDED: StateBounds = { bytes: Infinity, containers: Infinity, keys: Infinity };
 
-function finalize(
-  value: unknown,
-  old?: StateValue,
-  finalizer = new Finalizer(new Drafts(new HiddenNames([]), new LoadedObjects()), UNBOUNDED),
-): StateValue {
+function unbounded(ownObjects: OwnObjects): Finalizer {
+  return new Finalizer(new Drafts(new HiddenNames([]), ownObjects), UNBOUNDED);
+}
+
+function finalize(value: unknown, old: StateValue | undefined, finalizer: Finalizer): StateValue {
   try {
     return finalizer.finalize(value, old);
   } catch (cause) {
@@ -185,14 +182,15 @@ export function copyOf(state: StateValue): Json {
 
 /** A frozen copy of a value. Throws if that is not plain JSON. */
 export function toState(value: unknown): Json {
-  return plainOf(finalize(value));
+  return plainOf(finalize(value, undefined, unbounded(new LoadedObjects())));
 }
 
 /** The state of a record in the shape that this node's code expects. The record MUST NOT be newer than the code. */
 export function migratedStateOf({ stateVersion, migrate }: RoomDefinition, record: RoomRecord): StateValue {
   if (record.stateVersion === stateVersion || migrate === undefined) return record.state;
 
-  return finalize(requireSync("migrate", migrate(copyOf(record.state), record.stateVersion)));
+  const migrated = requireSync("migrate", migrate(copyOf(record.state), record.stateVersion));
+  return finalize(migrated, undefined, unbounded(new OwnObjects()));
 }
 
 /** Whether a later release of the application has written the room. This node must then neither change nor show its state. */

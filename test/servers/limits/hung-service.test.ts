@@ -85,6 +85,7 @@ it.for(rows)(
     await control.ask("control", "send", { topic: "healthy" });
     await until(() => control.events.includes("report"), "the healthy channel gets its broadcast");
 
+    if (place === "listener") await node.line("the healthy listener is called");
     if (place === "info during the join") await control.ask("control", "recover");
 
     const isTold = () =>

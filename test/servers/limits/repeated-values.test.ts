@@ -8,6 +8,9 @@ const values: Record<string, unknown> = {
   "100,000 tags": Array(100_000).fill("a"),
   "a long text": "é".repeat(200_000),
   "20,000 objects": Array(20_000).fill({ a: 1 }),
+  "3,900 empty objects": Array(3_900).fill({}),
+  "3,900 long numbers": Array(3_900).fill(-1.2345678901234567e-100),
+  "a Chinese text": "漢".repeat(29_000),
   "a text of escapes": "\u0001".repeat(30_000),
 };
 
