@@ -42,6 +42,11 @@ export function integerKeyBytesIn(value: unknown, json: string | Uint8Array): nu
   return typeof json === "string" && INTEGER_KEY.test(json) ? sumOver(value) : 0;
 }
 
+/** The same for a text that has yet to be parsed. */
+export function integerKeyBytesOf(json: string): number {
+  return INTEGER_KEY.test(json) ? sumOver(JSON.parse(json)) : 0;
+}
+
 function sumOver(value: unknown): number {
   // A set, because a handler may have added a cycle to its payload.
   const containers = new Set<object>([[value]]);

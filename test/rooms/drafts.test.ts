@@ -127,7 +127,12 @@ function change<Result>(state: Loose, callback: (state: Loose) => Result, choice
     state,
     input: [],
     choice,
-    bounds: { bytes: Infinity, containers: Infinity, keys: Number.POSITIVE_INFINITY },
+    bounds: {
+      bytes: Infinity,
+      containers: Infinity,
+      integerKeyBytes: Infinity,
+      keys: Number.POSITIVE_INFINITY,
+    },
     callback: (given) => ({ result: callback(given), change: { state: given } }),
   });
   return { result: edited.result, next: loose(plainOf(edited.change?.state ?? null)) };

@@ -318,3 +318,19 @@ describe.each([
     expect(await settled(endpoint.room("room:1").call("change"))).toMatchObject({ status });
   });
 });
+
+describe("a thousand copies of objects with small integer keys", () => {
+  const cards = Array(1_000).fill(Array(45).fill({ 1000: 0 }));
+  const board = channel()
+    .state((): object => ({}))
+    .join(() => {})
+    .action("store", (room) => void Object.assign(room.state, { cards }));
+
+  it.each([
+    ["a state", {}, "state too large"],
+    ["the payload of a call", { cards }, "payload too large"],
+  ])("are refused in %s", async (_place, payload, reason) => {
+    const room = (await cluster().start(board)).endpoint.room("room:1");
+    expect(await settled(room.call("store", payload))).toMatchObject({ response: { reason } });
+  });
+});

@@ -33,7 +33,7 @@ function act(state: StateValue, action: (state: Loose) => unknown, keysMax = 50_
     state,
     input: [],
     choice: new CopyChoice(),
-    bounds: { bytes: Infinity, containers: Infinity, keys: keysMax },
+    bounds: { bytes: Infinity, containers: Infinity, integerKeyBytes: Infinity, keys: keysMax },
     callback,
   }).change?.state;
 }

@@ -1,4 +1,5 @@
 /** An object that outlives a callback never hands one room's data to another. */
+import { types } from "node:util";
 import { channel, error } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
@@ -20,7 +21,14 @@ async function open(body: Body, { padding = 0, warmUps = 0, reads = 0, isLoaded 
   const shared = createShared();
   const card = z.object({ card: z.string() });
   const game = channel()
-    .state((): Loose => ({ list: [], padding: Array(padding).fill({}), ...(isLoaded && shared) }))
+    .state(
+      (): Loose => ({
+        list: [],
+        seats: Array(16).fill(null),
+        padding: Array(padding).fill({}),
+        ...(isLoaded && shared),
+      }),
+    )
     .join(() => {})
     .task("play", { retryMs: 0 }, (task) => task.update((room) => void body(room, shared, task.key)))
     .action("play", card, (room, { card }) =>
@@ -61,6 +69,20 @@ const throughState: Record<string, Body> = {
   "a new key": (room, shared, card) => {
     room.state.scores = shared.scores;
     room.state.scores[card] ??= 0;
+  },
+  "a push below a new object": (room, shared, card) => {
+    room.state.players = {};
+    room.state.players.ada = { ...shared };
+    room.state.players.ada.hand.push(card);
+  },
+  "a pop in a new state": (room, shared) => {
+    room.state = {};
+    room.state.deck = shared.deck;
+    room.state.deck.pop();
+  },
+  "a push in a long list": (room, shared, card) => {
+    room.state.seats[0] = { ...shared };
+    room.state.seats[0].hand.push(card);
   },
   "a new state": (room, shared, card) => {
     room.state = { ...shared };
@@ -286,4 +308,54 @@ it("migrate doesn't hand one room's data to the next", async () => {
 
   await settled(endpoint.room("room:1").state());
   await expect(settled(endpoint.room("room:2").state())).rejects.toThrow("a shared object");
+});
+
+it("an action can't catch the refusal", async () => {
+  const scene = await open((...given) => {
+    try {
+      return throughState["a pop"]?.(...given);
+    } catch {
+      return error({ reason: "bad move" });
+    }
+  });
+  await scene.call("room:1", "play", "ada's");
+
+  await expectRefusal(scene, "play");
+});
+
+it.each<[string, unknown]>([
+  [
+    "a getter",
+    {
+      get cells() {
+        return [0];
+      },
+    },
+  ],
+  ["a match", { parts: "1.2".match(/(\d)\.(\d)/) }],
+  ["holes", Array(3)],
+  ["NaN", { best: Number.NaN }],
+])("an unchanged constant with %s isn't refused", async (_name, constant) => {
+  const { call } = await open((room) => {
+    room.state.value = constant;
+    room.state.value = 1;
+  });
+
+  for (const topic of ["room:1", "room:2"])
+    expect(await call(topic, "play", "a")).toMatchObject({ status: "ok" });
+});
+
+it("a search that uses a small state very often starts over on a plain copy, even if it catches errors", async () => {
+  const { call, stateOf } = await open((room) => {
+    room.state.list.push(0);
+    try {
+      for (let step = 0; step < 100_000; step++) room.state.list[0]++;
+    } catch {
+      return error();
+    }
+    return { isDraft: types.isProxy(room.state) };
+  });
+
+  expect(await call("room:1", "play", "a")).toMatchObject({ status: "ok", response: { isDraft: false } });
+  expect((await stateOf("room:1")).list).toEqual([100_000]);
 });

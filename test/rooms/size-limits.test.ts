@@ -16,5 +16,6 @@ it.each([
     keysMax: count,
     containersMax: count,
     payloadPiecesMax: pieces,
+    integerKeyBytesMax: count * 2_000,
   });
 });

@@ -68,7 +68,12 @@ describe.each([
       state: deepFreeze({ ...createState(), unused: { [unused]: unused } }),
       input: [JSON.stringify({ word, unused })],
       choice: new CopyChoice(),
-      bounds: { bytes: Infinity, containers: Infinity, keys: Number.POSITIVE_INFINITY },
+      bounds: {
+        bytes: Infinity,
+        containers: Infinity,
+        integerKeyBytes: Infinity,
+        keys: Number.POSITIVE_INFINITY,
+      },
       callback: (state) => ({
         result: JSON.stringify(steps.map((step) => step(state, word))),
         change: { state },

@@ -13,7 +13,7 @@ import { visibleOf } from "../members/members.js";
 import type { Job, RoomMember } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
-import type { Drafts } from "../state/draft.js";
+import type { Watcher } from "../state/state.js";
 import { reportLoss } from "./crashes.js";
 import { encodeOutput } from "./output.js";
 
@@ -53,7 +53,7 @@ export class RoomChange implements UntypedRoom {
   readonly topic: string;
   readonly now: number;
   #state: unknown;
-  readonly #drafts: Pick<Drafts, "watch">;
+  readonly #drafts: Watcher;
   readonly #definition: RoomDefinition;
   readonly #scene: Scene;
   readonly #context: RoomContext;
@@ -68,7 +68,7 @@ export class RoomChange implements UntypedRoom {
   /** Undefined until the callback reads them. */
   #members: readonly Member[] | undefined = undefined;
 
-  constructor(scene: Scene, state: unknown, drafts: Pick<Drafts, "watch">, context: RoomContext) {
+  constructor(scene: Scene, state: unknown, drafts: Watcher, context: RoomContext) {
     this.#context = context;
     this.#scene = scene;
     this.#definition = scene.definition;
@@ -97,6 +97,7 @@ export class RoomChange implements UntypedRoom {
   }
 
   get state(): unknown {
+    this.#drafts.watchInside(this.#state);
     return this.#state;
   }
 

@@ -14,22 +14,25 @@ import { isContainer } from "./plain-json.js";
  * The two functions are therefore replaced. No other code sees the replacements, because `work` is synchronous.
  */
 export function withCloneableDrafts<Result>(drafts: Drafts, work: () => Result): Result {
-  const { structuredClone } = globalThis;
-  const { prototype } = Serializer;
-  const { writeValue } = prototype;
-  const plain = <Value>(value: Value) => withoutDrafts(value, drafts, new Map()) as Value; // The copy has the same shape.
-
-  globalThis.structuredClone = (value, options) => structuredClone(plain(value), options);
-  prototype.writeValue = function (value) {
-    return writeValue.call(this, plain(value));
-  };
+  const restoreClone = acceptDrafts(globalThis, "structuredClone", drafts);
+  const restoreSerialize = acceptDrafts(Serializer.prototype, "writeValue", drafts);
 
   try {
     return work();
   } finally {
-    globalThis.structuredClone = structuredClone;
-    prototype.writeValue = writeValue;
+    restoreClone();
+    restoreSerialize();
   }
+}
+
+/** Replaces a method by one that gets its first argument without drafts, until the returned function is called. */
+function acceptDrafts(owner: object, name: string, drafts: Drafts): () => void {
+  const original = Reflect.get(owner, name);
+
+  Reflect.set(owner, name, function (this: unknown, value: unknown, ...rest: unknown[]) {
+    return original.call(this, withoutDrafts(value, drafts, new Map()), ...rest);
+  });
+  return () => void Reflect.set(owner, name, original);
 }
 
 /** `copies` keeps an object that occurs twice one object, as `structuredClone` does. */

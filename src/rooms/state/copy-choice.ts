@@ -12,6 +12,13 @@ const VALUES_PER_USE = 2;
 /** Only a draft can count uses. Each run lowers the measured cost by this share of a copy's cost, so a draft is tried again in time. */
 const DECAY = 0.01;
 
+/** A search through a game's moves can use a small state millions of times. After this many, it starts over on a copy. */
+const SMALL_STATE_USES_MAX = 50_000;
+
+export function usesMaxFor(values: number): number {
+  return values <= SMALL_VALUES_MAX ? SMALL_STATE_USES_MAX : Number.POSITIVE_INFINITY;
+}
+
 const choices = new WeakMap<RoomDefinition, Map<string, CopyChoice>>();
 
 /**

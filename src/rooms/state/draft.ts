@@ -18,11 +18,15 @@ import {
 } from "./overlay.js";
 import type { OwnObjects } from "./own-objects.js";
 import { type Container, isContainer } from "./plain-json.js";
+import { DraftTooSlow } from "./state-errors.js";
 
 /** Noting an item of a list costs as much as looking at ten. */
 const TOUCHED_SHARE_MAX = 0.1;
 
 const PLAIN_FROM_ITEMS = 16;
+
+/** `watchInside` looks at this many values in a run, because a loop can read the same container again and again. */
+const LOOKS_MAX = 1_000;
 
 /** The copies and drafts of one callback. */
 export class Drafts {
@@ -32,12 +36,19 @@ export class Drafts {
   readonly #origins = new Map<object, StateValue>();
   readonly names: HiddenNames;
   readonly ownObjects: OwnObjects;
+  #looksLeft = LOOKS_MAX;
   /** How often the callback has read, tested or set a property of a draft. */
   uses = 0;
+  /** Beyond this, each use throws, so that the callback can start over on a copy. */
+  usesMax = Number.POSITIVE_INFINITY;
 
   constructor(names: HiddenNames, ownObjects: OwnObjects) {
     this.names = names;
     this.ownObjects = ownObjects;
+  }
+
+  countUse(): void {
+    if (++this.uses > this.usesMax) throw new DraftTooSlow();
   }
 
   /** A plain copy, which shares only the texts. */
@@ -115,6 +126,16 @@ export class Drafts {
     this.ownObjects.watch(value, (container) => !this.draftOf(container) && !this.#origins.has(container));
   }
 
+  /** No trap sees an assignment to a plain container in the state. A change of the new value mostly begins by reading that container again. */
+  watchInside(value: unknown): void {
+    if (!isContainer(value) || this.draftOf(value) !== undefined) return;
+    if (this.#looksLeft <= 0 || (Array.isArray(value) && value.length > this.#looksLeft)) return;
+
+    const children = Object.values(value);
+    this.#looksLeft -= children.length + 1;
+    for (const child of children) this.watch(child);
+  }
+
   isUntouched(value: unknown): value is Container & Json {
     return isContainer(value) && !this.#seen.has(value);
   }
@@ -190,7 +211,7 @@ export class Draft implements ProxyHandler<Container> {
   }
 
   has(_target: Container, key: string | symbol): boolean {
-    this.#drafts.uses++;
+    this.#drafts.countUse();
     return this.#hasOwn(key) || (key in this.copy && !this.#hides(key));
   }
 
@@ -201,7 +222,7 @@ export class Draft implements ProxyHandler<Container> {
     const isInherited = receiver !== this.proxy && Object.prototype.isPrototypeOf.call(this.proxy, receiver);
     if (isInherited) return Reflect.set(this.copy, key, value, receiver);
 
-    this.#drafts.uses++;
+    this.#drafts.countUse();
     this.#drafts.add(value);
 
     if (isNew || value === undefined || key === "length" || typeof key === "symbol")
@@ -264,8 +285,11 @@ export class Draft implements ProxyHandler<Container> {
 
   #read(key: string | symbol): unknown {
     const value = Reflect.get(this.copy, key);
-    this.#drafts.uses++;
-    if (!this.#drafts.isUntouched(value)) return value;
+    this.#drafts.countUse();
+    if (!this.#drafts.isUntouched(value)) {
+      this.#drafts.watchInside(value);
+      return value;
+    }
 
     const draft = this.#drafts.open(value, this.depth + 1);
     if (Reflect.set(this.copy, key, draft)) {

@@ -1,5 +1,6 @@
 /** Turns what a callback has left into the next state, in which all that has not changed is the same object as before. */
 
+import { integerKeyBytes } from "../../limits/integer-keys.js";
 import type { Json } from "../../shared/json.js";
 import { noteChange } from "./changed-keys.js";
 import { isList } from "./changes.js";
@@ -41,6 +42,7 @@ export class Finalizer {
   /** The state has at least these. A value counts for each place that has it, so a thousand copies of a list are never made. */
   #bytes = 0;
   #containers = 0;
+  #integerKeyBytes = 0;
   /** The copies of the application's large containers, which all their places share. */
   #large: Map<Container, StateValue> | undefined = undefined;
 
@@ -155,7 +157,11 @@ export class Finalizer {
       values.push(finalized);
     }
 
-    return old !== undefined && isSame ? old : objectOf(keys, values);
+    if (old !== undefined && isSame) return old;
+
+    this.#integerKeyBytes += integerKeyBytes(keys);
+    if (this.#integerKeyBytes > this.#bounds.integerKeyBytes) throw new StateTooLarge("integerKeyBytes");
+    return objectOf(keys, values);
   }
 
   #finalizeList(

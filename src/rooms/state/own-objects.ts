@@ -64,6 +64,7 @@ export class OwnObjects {
   readonly #task: string | undefined;
   /** The content that each had when it was put into the state. */
   #watched: Map<Container, readonly unknown[]> | undefined = undefined;
+  #refusal: TypeError | undefined = undefined;
 
   /** `task` names a task's attempt, whose updates may share the objects that it has made. */
   constructor(task?: string) {
@@ -75,8 +76,8 @@ export class OwnObjects {
   }
 
   /**
-   * Notes a value that is being put into the state, so that a later change doesn't pass for its content. Throws if it can hold what another
-   * callback has put there, because the callback could copy that.
+   * Notes a value that is being put into the state, so that a later change doesn't pass for its content. If it can hold what another
+   * callback has put there, `finish` throws, because this one could copy that.
    */
   watch(value: unknown, isOwn: (container: Container) => boolean, depth = 0): void {
     if (!isContainer(value) || depth > DEPTH_MAX || !isOwn(value) || this.#watched?.has(value)) return;
@@ -84,7 +85,7 @@ export class OwnObjects {
 
     const memory = Memories.get(value);
     if (memory instanceof Owned && memory.stored === undefined && !this.#owns(memory))
-      throw new TypeError(`the assigned value ${new SharedObject().message}`);
+      this.#refusal ??= new TypeError(`the assigned value ${new SharedObject().message}`);
 
     const content = contentOf(value);
     this.#watched ??= new Map();
@@ -93,7 +94,7 @@ export class OwnObjects {
   }
 
   /** Call it when the callback is done, even if its change is discarded. */
-  noteChanges(): void {
+  finish(): void {
     this.#watched?.forEach((content, container) => {
       if (hasContent(container, content)) return;
 
@@ -102,6 +103,8 @@ export class OwnObjects {
       Memories.set(container, mayBeOwn ? new Owned(this.#owner) : SPOILED);
     });
     this.#watched = undefined;
+
+    if (this.#refusal !== undefined) throw this.#refusal;
   }
 
   /** `stored` is the container's frozen copy. Throws `SharedObject` if it can hold what another callback has put there. */
@@ -150,14 +153,16 @@ function contentOf(container: Container): unknown[] {
 }
 
 function hasContent(container: Container, content: readonly unknown[]): boolean {
-  if (Array.isArray(container))
-    return container.length === content.length && content.every((item, index) => item === container[index]);
+  const now = contentOf(container);
+  const isKept = (item: unknown, index: number): boolean =>
+    Object.is(item, content[index]) || (index % 2 === 1 && isGetter(container, now[index - 1]));
 
-  let index = 0;
-  // As above.
-  for (const key in container)
-    if (key !== content[index++] || container[key as keyof object] !== content[index++]) return false;
-  return index === content.length;
+  return now.length === content.length && now.every(isKept);
+}
+
+/** A getter may make a new value each time. */
+function isGetter(container: Container, key: unknown): boolean {
+  return typeof key === "string" && Object.getOwnPropertyDescriptor(container, key)?.get !== undefined;
 }
 
 function areEqual(one: Json | undefined, other: Json | undefined): boolean {

@@ -7,6 +7,12 @@ export class TooDeep extends RangeError {
   }
 }
 
+export class DraftTooSlow extends Error {
+  constructor() {
+    super("the callback has used its state very often, and starts over on a plain copy");
+  }
+}
+
 /** How large a state may be. */
 export interface StateBounds {
   /** Bytes of JSON. */
@@ -15,6 +21,8 @@ export interface StateBounds {
   readonly containers: number;
   /** The keys of each object. */
   readonly keys: number;
+  /** The extra memory of the new objects that have small integer keys. */
+  readonly integerKeyBytes: number;
 }
 
 export class StateTooLarge extends RangeError {

@@ -6,14 +6,14 @@ import { requireSync } from "../../shared/result.js";
 import type { RoomRecord } from "../record.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
 import { chooseRun, type RunFacts } from "./choose-run.js";
-import type { CopyChoice } from "./copy-choice.js";
+import { type CopyChoice, usesMaxFor } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
 import { Finalizer } from "./finalize.js";
 import { HiddenNames, namesInTexts } from "./inherited-names.js";
 import { plainOf, type StateValue } from "./overlay.js";
 import { LoadedObjects, OwnObjects } from "./own-objects.js";
 import { isContainer } from "./plain-json.js";
-import { InvalidState, InvalidValue, type StateBounds } from "./state-errors.js";
+import { DraftTooSlow, InvalidState, InvalidValue, type StateBounds } from "./state-errors.js";
 import { sizeOf } from "./state-size.js";
 
 /**
@@ -39,6 +39,9 @@ export interface Edit<Result, State> {
   readonly hasEffects?: boolean;
 }
 
+/** Whoever holds the whole state calls `watch` when that is assigned, and `watchInside` when it's read. */
+export type Watcher = Pick<Drafts, "watch" | "watchInside">;
+
 export interface EditRequest<Result> {
   readonly state: StateValue;
   /** The text that the callback gets from its caller, such as its payload. */
@@ -52,8 +55,7 @@ export interface EditRequest<Result> {
   readonly choice: CopyChoice;
   /** True: the callback gets a plain copy even if a draft would be faster. */
   readonly needsCopy?: boolean;
-  /** It calls `watch` with each value that it makes the whole state. */
-  callback(state: unknown, drafts: Pick<Drafts, "watch">): Edit<Result, unknown>;
+  callback(state: unknown, drafts: Watcher): Edit<Result, unknown>;
 }
 
 type Run<Result> = RunFacts & ({ readonly edit: Edit<Result, StateValue> } | { readonly cause: unknown });
@@ -106,7 +108,7 @@ function run<Result>(
       edit: { result: edited.result, change },
     };
   } catch (cause) {
-    if (usesCopy || !isFailedClone(cause))
+    if (usesCopy || !(isFailedClone(cause) || cause instanceof DraftTooSlow))
       return { outcome: isTypeError(cause) ? "type error" : "other error", addedNames: [], cause };
   } finally {
     drafts.names.restore();
@@ -121,6 +123,9 @@ function call<Result>(
   drafts: Drafts,
   usesCopy: boolean,
 ): Edit<Result, unknown> {
+  const usesMax = usesMaxFor(sizeOf(state).values);
+  drafts.usesMax = usesMax;
+
   try {
     return protectingPrototypes(() => {
       if (!usesCopy) return withCloneableDrafts(drafts, () => callback(drafts.open(state), drafts));
@@ -130,8 +135,15 @@ function call<Result>(
       return callback(copy, drafts);
     });
   } finally {
-    drafts.ownObjects.noteChanges();
+    drafts.usesMax = Number.POSITIVE_INFINITY;
+    settle(drafts, usesMax);
   }
+}
+
+/** Throws what the callback may have caught. */
+function settle(drafts: Drafts, usesMax: number): void {
+  drafts.ownObjects.finish();
+  if (drafts.uses > usesMax) throw new DraftTooSlow();
 }
 
 export function isFailedClone(cause: unknown): boolean {
@@ -161,7 +173,12 @@ function messageOf(cause: unknown): string {
   return isContainer(cause) ? String(Reflect.get(cause, "message")) : "";
 }
 
-const UNBOUNDED: StateBounds = { bytes: Infinity, containers: Infinity, keys: Infinity };
+const UNBOUNDED: StateBounds = {
+  bytes: Infinity,
+  containers: Infinity,
+  keys: Infinity,
+  integerKeyBytes: Infinity,
+};
 
 function unbounded(ownObjects: OwnObjects): Finalizer {
   return new Finalizer(new Drafts(new HiddenNames([]), ownObjects), UNBOUNDED);
