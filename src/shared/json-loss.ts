@@ -24,7 +24,7 @@ function hiddenKindOf(object: {
   readonly [Symbol.toStringTag]?: string;
 }): string | undefined {
   if (Array.isArray(object)) return undefined;
-  if (typeof object.then === "function") return "a promise that needs an await";
+  if (typeof object.then === "function") return "a promise";
 
   // A built-in object hides its content even if someone has added a field, as upload libraries do with a `File`.
   // A date only gets here as the result of a `toJSON`.
@@ -45,5 +45,5 @@ function inheritsData(prototype: object | null): boolean {
 }
 
 export function describeLoss(field: string, loss: string): string {
-  return `${field} is ${loss}, which JSON cannot carry: convert it first`;
+  return `${field} is ${loss}, which JSON cannot carry: ${loss === "a promise" ? "await" : "convert"} it first`;
 }

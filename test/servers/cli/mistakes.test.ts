@@ -121,7 +121,7 @@ Unexpected server response: 401`,
       void (await join("room:1")).push("whoami", {}).catch(() => {});
       await until(() => seen.length > 0, "the crash is logged");
     },
-    'ERROR channel crashed path=/socket topic=room:1 event=whoami error="SimurghError: payload_not_json: a promise cannot be sent: await it first"',
+    'ERROR channel crashed path=/socket topic=room:1 event=whoami error="SimurghError: payload_not_json: reply.* is a promise, which JSON cannot carry: await it first"',
   ],
   [
     "attach with the application instead of the server",

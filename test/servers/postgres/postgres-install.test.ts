@@ -37,7 +37,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("the installation of the
       { kind: "written first, committed second" },
       { kind: "plain" },
       { kind: "text", text: 'it\'s \\ "quoted", a: b\n😀' },
-      { kind: "values", bytes: "\\x00ff", big: expect.any(Number) },
+      { kind: "values", bytes: "\\x00ff", big: "9007199254740993" },
       {},
       { kind: "stranded" },
     ]);
