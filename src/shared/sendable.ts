@@ -12,11 +12,11 @@ import { describeLoss, lossOf } from "./json-loss.js";
 export const VALUE_WEIGHT = 8;
 export const WEIGHT_MAX = 32_000_000;
 
-/** An object or a list takes that much memory where the text is parsed again. */
+/** An object or a list takes about this much memory if the text is parsed again. */
 export const CONTAINER_WEIGHT = 64;
 const LONG_NUMBER_WEIGHT = 24;
 
-/** No value weighs more for each byte of its JSON. That's a list in a list. */
+/** The most that a value can weigh per byte of its JSON. Nested empty lists reach it. */
 export const WEIGHT_PER_BYTE_MAX = CONTAINER_WEIGHT / "[]".length;
 
 /** Looking for escapes takes as long as writing the text, so the strings before this weight count by their length. */
@@ -47,6 +47,7 @@ export class LossyValue extends TypeError {
     super(describeLoss(fieldAt(root, hidden), loss));
 
     this.messageWithoutKeys = this.message;
+    // Some runtimes only write the stack when it's first read, which must happen before the message gets the keys.
     this.stack = `${this.stack}`;
     this.field = fieldAt(root, path);
     this.message = describeLoss(this.field, loss);

@@ -126,7 +126,7 @@ export class Drafts {
     this.ownObjects.watch(value, (container) => !this.draftOf(container) && !this.#origins.has(container));
   }
 
-  /** No trap sees an assignment to a plain container in the state. A change of the new value mostly begins by reading that container again. */
+  /** No trap sees an assignment to a plain container in the state. But code usually reads that container again before it changes the value. */
   watchInside(value: unknown): void {
     if (!isContainer(value) || this.draftOf(value) !== undefined) return;
     if (this.#looksLeft <= 0 || (Array.isArray(value) && value.length > this.#looksLeft)) return;

@@ -39,7 +39,7 @@ export class Finalizer {
   readonly addedNames: string[] = [];
   readonly #drafts: Drafts;
   readonly #bounds: StateBounds;
-  /** The state has at least these. A value counts for each place that has it, so a thousand copies of a list are never made. */
+  /** Lower bounds for the next state. A value counts once for each place, so a thousand copies of a list are never made. */
   #bytes = 0;
   #containers = 0;
   #integerKeyBytes = 0;
@@ -145,14 +145,13 @@ export class Finalizer {
       // The object has this key. `Reflect.get` needs no cast, but is slower.
       const value: unknown = object[key as keyof object];
       const isKeptLeaf = value === oldValue && !isContainer(value);
-      if (value !== undefined)
-        this.#count(key.length + '"":,'.length + (isKeptLeaf ? bytesOfLeaf(value) : 0));
+      let finalized: StateValue | undefined;
 
-      const finalized = isKeptLeaf
-        ? oldValue
-        : value === undefined
-          ? undefined
-          : finalizeValue(key, value, oldValue);
+      if (value !== undefined) {
+        this.#count(key.length + '"":,'.length + (isKeptLeaf ? bytesOfLeaf(value) : 0));
+        finalized = isKeptLeaf ? oldValue : finalizeValue(key, value, oldValue);
+      }
+
       if (!isInPlace || finalized !== oldValue) isSame = false;
       values.push(finalized);
     }
@@ -277,7 +276,7 @@ function atDepth(value: StateValue, depth: number): StateValue {
   return value;
 }
 
-/** At least. */
+/** A lower bound for its JSON. */
 function bytesOfLeaf(value: unknown): number {
   return typeof value === "string" ? value.length + '""'.length : 1;
 }

@@ -52,7 +52,7 @@ export class NotJson extends InvalidValue {
 export class SharedObject extends InvalidValue {
   constructor() {
     super(
-      "is or has a shared object, such as a constant, that has been changed and may hold another room's data: " +
+      "contains a shared object, such as a constant, that was changed and may hold another room's data: " +
         "store a copy made with structuredClone(…), and restart the node",
     );
   }

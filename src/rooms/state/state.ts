@@ -26,7 +26,7 @@ import { sizeOf } from "./state-size.js";
  */
 const FROZEN = /read.?only|not extensible|(cannot|unable to) (delete|redefine) property/i;
 
-/** What they say about a use of a missing value. Simurgh's own errors use other words. */
+/** What V8 and JavaScriptCore say when code uses a missing value. Simurgh's own errors use other words. */
 const MISSING =
   /propert.* of (undefined|null)|undefined or null|is not (an object|iterable|a function)|in (undefined|null)$|cannot destructure/i;
 
