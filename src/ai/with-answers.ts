@@ -81,11 +81,16 @@ export function withAnswers<Chat extends ChatChannel, Body = never, Metadata = n
     });
 
   // Only the transport pushes the new actions, so the types stay as they are.
-  return withSecretField(extended, "answerRequest") as Chat;
+  return asChatRoom(extended) as Chat;
 }
 
-function withSecretField({ callbacks }: AnyChannel, secretField: keyof StoredChat): AnyChannel {
-  return channelWith({ ...callbacks, room: callbacks.room && { ...callbacks.room, secretField } });
+/** The transport reads only the messages, so a new version of the state closes no page unless the application says so. */
+function asChatRoom({ callbacks }: AnyChannel): AnyChannel {
+  const { room } = callbacks;
+  const secretField: keyof StoredChat = "answerRequest";
+  const oldestPageVersion = room?.oldestPageVersion ?? 1;
+
+  return channelWith({ ...callbacks, room: room && { ...room, secretField, oldestPageVersion } });
 }
 
 /** Adds a question. A known id replaces that question and all later messages: this is how a page edits and regenerates. */

@@ -100,6 +100,7 @@ export interface AttachedChannel extends FeedReader, Address {
   readonly client: ClientIdentity;
   /** Stands for the push that is being handled, if it has an id. It is the same on all nodes, and differs for other users. */
   readonly pushKey: string | undefined;
+  readonly route: { readonly pattern: string };
   /** Whether a push has failed in an outage, and its retry has not come yet. */
   readonly awaitsRetry: boolean;
 

@@ -2,21 +2,8 @@ import type { CallbackKind } from "../shared/error-hook.js";
 import type { OptionalPromise } from "../shared/optional-promise.js";
 import type { HandlerResult, MaybePromise, Reply } from "../shared/result.js";
 import type { Broadcast } from "./delivery/broadcast.js";
-import type { Message, Ref } from "./protocol/message.js";
-
-/** The ref of a push with an id is one of these prefixes and the id. `LATE`: the push is a retry. */
-const ONCE = "once:";
-const LATE = "late:";
-
-/** Maximum characters of a ref with an id, because nodes store and exchange the ids. Longer refs are ordinary refs. */
-const REF_LENGTH_MAX = 100;
-
-/** The id of a push that its client retries until it is answered; undefined for other pushes. */
-export function pushIdOf(ref: Ref): string | undefined {
-  if (typeof ref !== "string" || ref.length > REF_LENGTH_MAX) return undefined;
-  if (ref.startsWith(ONCE)) return ref.slice(ONCE.length);
-  return ref.startsWith(LATE) ? ref.slice(LATE.length) : undefined;
-}
+import type { Message } from "./protocol/message.js";
+import { isLateRef, pushIdOf } from "./protocol/push-ref.js";
 
 /**
  * Work that a reply waits for, such as a broadcast on its way into the history. Resolves with undefined if the work has succeeded,
@@ -88,8 +75,7 @@ export class Call {
 
   /** Whether the push may have been handled before. */
   get isLate(): boolean {
-    const ref = this.message?.ref;
-    return typeof ref === "string" && ref.startsWith(LATE);
+    return isLateRef(this.message?.ref);
   }
 }
 

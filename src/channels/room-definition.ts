@@ -1,5 +1,5 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
-import { invalid } from "../options/option-checks.js";
+import { invalid, rangeFault } from "../options/option-checks.js";
 import { optionTables } from "../options/option-tables.js";
 import { readOptions } from "../options/read-options.js";
 import type {
@@ -38,6 +38,8 @@ export interface ActionDefinition {
 export interface RoomDefinition {
   readonly initialState: (topic: string) => unknown;
   readonly stateVersion: number;
+  /** Undefined: only pages of `stateVersion` can read the state. */
+  readonly oldestPageVersion: number | undefined;
   readonly migrate: ((stored: Json, storedVersion: number) => unknown) | undefined;
   readonly idleMs: number | undefined;
   readonly onlyExisting: boolean;
@@ -72,16 +74,20 @@ export function defineRoom(
   options: StateOptions<unknown>,
 ): RoomDefinition {
   const { version, idleMs, onlyExisting } = readOptions(optionTables.state, options);
-  const { migrate } = options;
+  const { migrate, oldestPageVersion } = options;
   if (version > 1 && typeof migrate !== "function") {
     throw invalid(
       `state has version ${version}, but no migrate: add a function that converts the earlier versions`,
     );
   }
 
+  const fault = oldestPageVersion === undefined ? undefined : rangeFault(oldestPageVersion, [1, version]);
+  if (fault !== undefined) throw invalid(`state().oldestPageVersion ${fault}`);
+
   return {
     initialState,
     stateVersion: version,
+    oldestPageVersion,
     // The application declares the type of its earlier states.
     migrate: migrate as RoomDefinition["migrate"],
     idleMs: Number.isFinite(idleMs) ? idleMs : undefined,

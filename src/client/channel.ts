@@ -1,6 +1,6 @@
 import type { ChannelError } from "./errors.js";
 import { type GivenParams, Handle } from "./handle.js";
-import type { PushOptions, RoomPushOptions } from "./options.js";
+import type { AnyChannelOptions, PushOptions, RoomPushOptions } from "./options.js";
 import type { Socket } from "./socket.js";
 import type { Lease } from "./subscriber.js";
 import type { ChannelStatus } from "./topic.js";
@@ -35,6 +35,8 @@ export interface ClientChannel<Types = unknown> {
   readonly state: StateOf<Types> | undefined;
   /** Whether `status` is `closed` because of `room.end()`. `state` is then the last one, and `rejoin` enters the next room. */
   readonly hasEnded: boolean;
+  /** How many of the topic's pushes have no reply yet. */
+  readonly pendingCount: number;
   /**
    * Joins the topic, and joins it again after each lost connection. A function is called for the params of each join. If other
    * handles of this topic have joined with other params, the latest ones apply to all. Resolves with the reply, and waits through
@@ -75,14 +77,16 @@ export interface ClientChannel<Types = unknown> {
   onState(listener: (state: StateOf<Types>) => void): () => void;
   /** Calls `listener` after each change of `status`, `reply` or `error` until the returned function is called. */
   onStatus(listener: () => void): () => void;
+  /** Calls `listener` when `pendingCount` has changed, until the returned function is called. */
+  onPending(listener: () => void): () => void;
 }
 
 /**
  * Makes a {@link ClientChannel}. Its types only restrict the callers. It is a plain object, because Vue wraps objects in proxies, which
  * have no access to private fields.
  */
-export function createChannel(socket: Socket, topic: string) {
-  const handle = new Handle(socket, topic);
+export function createChannel(socket: Socket, topic: string, options?: AnyChannelOptions) {
+  const handle = new Handle(socket, topic, options);
   return {
     topic,
     get status() {
@@ -100,6 +104,9 @@ export function createChannel(socket: Socket, topic: string) {
     get hasEnded() {
       return handle.hasEnded;
     },
+    get pendingCount() {
+      return handle.pendingCount;
+    },
     /** For `presenceList`. A function, because Vue would wrap a property. */
     presences: () => handle.presences,
     /** For `documentProvider`, `setPresence` and `otherPresences`. */
@@ -116,10 +123,11 @@ export function createChannel(socket: Socket, topic: string) {
     },
     /** For event lists. */
     firstPosition: () => handle.firstPosition,
-    push: (event: string, payload?: unknown, options?: PushOptions) => handle.push(event, payload, options),
+    push: (event: string, payload?: unknown, given?: PushOptions) => handle.push(event, payload, given),
     on: (event: string, listener: (payload: unknown) => void) => handle.on(event, listener),
     onHistory: (listener: (event: HistoryEvent) => void) => handle.onHistory(listener),
     onState: (listener: (state: unknown) => void) => handle.onState(listener),
     onStatus: handle.statusListeners.add,
+    onPending: handle.countListeners.add,
   };
 }

@@ -1,6 +1,6 @@
 import { type ClientChannel, createChannel } from "./channel.js";
 import type { ConnectError } from "./errors.js";
-import type { ConnectOptions } from "./options.js";
+import type { AnyChannelOptions, ChannelOptions, ConnectOptions } from "./options.js";
 import { addressOf, isServer } from "./page.js";
 import { type ConnectionStatus, Socket } from "./socket.js";
 import type { AnyChannels, ChannelAt, ChannelsOf, TopicOf } from "./types.js";
@@ -13,6 +13,7 @@ export interface Client<App = unknown> {
   /** The topic as the server defines it. Call `join` on it. */
   channel<Topic extends TopicOf<ChannelsOf<App>>>(
     topic: Topic,
+    options?: ChannelOptions<ChannelAt<ChannelsOf<App>, Topic>>,
   ): ClientChannel<ChannelAt<ChannelsOf<App>, Topic>>;
   /**
    * Call it when the user or their claims change. Fetches a new token; without the option `token`, reconnects with the current cookies.
@@ -79,7 +80,7 @@ export function clientOf<App>(socket: Socket): Client<App> {
       socket.activate();
       return socket.error;
     },
-    channel: (topic: string) => createChannel(socket, topic),
+    channel: (topic: string, options?: AnyChannelOptions) => createChannel(socket, topic, options),
     onStatus: (listener: () => void) => {
       socket.activate();
       return socket.statusListeners.add(listener);

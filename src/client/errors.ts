@@ -28,17 +28,26 @@ export class ChannelError extends Error {
   declare readonly code: string | undefined;
   /** What is wrong with the payload, when the reason is `invalid payload`. */
   declare readonly issues: readonly Issue[];
+  /** Whether a push may have taken effect nevertheless, as after a lost reply. */
+  declare readonly mayHaveRun: boolean;
   /** @internal What the developer can do, if the client itself has rejected the push. */
   declare readonly fix: string | undefined;
 
-  constructor(what: string, status: string, response?: unknown, code?: string, fix?: string) {
+  constructor(
+    what: string,
+    status: string,
+    response?: unknown,
+    code?: string,
+    fix?: string,
+    mayHaveRun = false,
+  ) {
     const { reason, issues = [] }: Partial<ChannelError> = Object(response);
     // An application can send its own `issues`, in any shape.
     const details = Array.isArray(issues)
       ? issues.flatMap((issue) => [issue?.path ?? [], issue?.message ?? []].flat())
       : [];
     super([what, reason ?? status, ...details, fix ?? []].flat().join(": "));
-    Object.assign(this, { status, response, reason, code, issues }, fix && { fix });
+    Object.assign(this, { status, response, reason, code, issues, mayHaveRun }, fix && { fix });
   }
 }
 

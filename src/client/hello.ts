@@ -12,6 +12,8 @@ export interface Hello extends Partial<ServerLimits> {
   readonly claims_hash?: string;
   /** Differs if any assign or a permission does. */
   readonly assigns_hash?: string;
+  /** Whether the socket's `identity` option has made the identity, or all its clients have the same. */
+  readonly identity_lasts?: boolean;
 }
 
 /** Whether the server has named one identity in both greetings. It has several names while a secret changes. */

@@ -1,9 +1,27 @@
 import { isList } from "../rooms/state/changes.js";
 import type { Json } from "../shared/json.js";
-import type { Push } from "./pushes.js";
+import type { Push } from "./push.js";
+
+/** Above this many changes that can wait for long, applying them all can take longer than a frame. */
+const backlogFrom = 100;
 
 /** The option `optimistic` of a push. In JavaScript, it may return nothing. */
-export type Updater = (state: Json) => Json | undefined;
+export type Updater = (state: Json, push: Push) => Json | undefined;
+
+/** The option `optimistic` of a channel. */
+export type Updaters = Readonly<
+  Record<string, ((state: Json, payload: Json) => Json | undefined) | undefined>
+>;
+
+/** Calls the updater for one push's event. That gets the payload as it was sent, so it gives the same result after a reload. */
+export function updaterOf(getUpdaters: () => Updaters | undefined): Updater {
+  let sent: Json | undefined;
+
+  return (state, { event, payload }) => {
+    sent ??= typeof payload === "string" ? frozenCopy(JSON.parse(payload)) : null;
+    return getUpdaters()?.[event]?.(state, sent);
+  };
+}
 
 interface Change {
   readonly push: Push;
@@ -26,19 +44,59 @@ export class OptimisticChanges {
   /** The newest state of the server that has none of the changes. */
   #base: Json | undefined;
 
+  /** The newest change, and the state that it was added to. While dragging, each change replaces the newest one. */
+  #newest: { readonly id: string; readonly before: Json } | undefined;
+
+  get isBacklog(): boolean {
+    return this.size > backlogFrom && this.#changes.values().next().value?.push.waitsLong === true;
+  }
+
   get size(): number {
     return this.#changes.size;
   }
 
   get isUncertain(): boolean {
-    return [...this.#changes.values()].some(({ isUncertain, stage }) => isUncertain && stage !== "included");
+    for (const { isUncertain, stage } of this.#changes.values())
+      if (isUncertain && stage !== "included") return true;
+    return false;
   }
 
   /** Returns `shown` with the new change. */
   add(push: Push, update: Updater, shown: Json | undefined): Json | undefined {
     const change: Change = { push, update, stage: "pending", isUncertain: false };
     this.#changes.set(push.id, change);
-    return shown === undefined ? undefined : this.#apply(shown, change);
+    if (shown === undefined) return undefined;
+
+    this.#newest = { id: push.id, before: shown };
+    return this.#apply(shown, change, true);
+  }
+
+  /** Orders the changes like these pending pushes, behind those whose pushes have settled. */
+  sortLike(pushes: readonly Push[]): void {
+    for (const { id } of pushes) {
+      const change = this.#changes.get(id);
+      if (change !== undefined && this.#changes.delete(id)) this.#changes.set(id, change);
+    }
+    this.#newest = undefined;
+  }
+
+  /** Returns the state to show without a change, if that needs no updater. */
+  stateWithout(id: string): Json | undefined {
+    const newest = this.#newest;
+    this.#newest = undefined;
+    return newest?.id === id ? frozenCopy(newest.before) : undefined;
+  }
+
+  /** The newest state that is known to be stored: the base, with the changes that the server has confirmed since. */
+  confirmed(): Json | undefined {
+    let state = this.#base;
+    for (const change of this.#changes.values())
+      if (state !== undefined && change.stage !== "pending") state = this.#apply(state, change, false);
+    return state;
+  }
+
+  isPending(id: string): boolean {
+    return this.#changes.get(id)?.stage === "pending";
   }
 
   advance(id: string, stage: "committed" | "included"): void {
@@ -56,7 +114,7 @@ export class OptimisticChanges {
 
   /** Without the state before, nothing tells whether the next one has a push that was sent. */
   forgetSent(): void {
-    this.#base = undefined;
+    this.#base = this.#newest = undefined;
     for (const [id, { push }] of this.#changes) if (push.transmissions > 0) this.delete(id);
   }
 
@@ -82,16 +140,23 @@ export class OptimisticChanges {
   /** Returns the state to show. */
   rebase(latest: Json): Json {
     let state = this.follow(latest);
-    for (const change of this.#changes.values()) state = this.#apply(state, change);
+    // Freezing each step would take most of a backlog's time.
+    const freezes = !this.isBacklog;
+    for (const change of this.#changes.values()) {
+      this.#newest = { id: change.push.id, before: state };
+      state = this.#apply(state, change, freezes);
+    }
+    state = frozenCopy(state);
 
     // If an updater has thrown, its change is gone, and may have been the last one with an unknown outcome.
     return this.#base === latest || this.isUncertain ? state : this.rebase(latest);
   }
 
-  #apply(state: Json, { push, update }: Change): Json {
+  #apply(state: Json, { push, update }: Change, freezes: boolean): Json {
     try {
-      const next = update(state);
-      return next === undefined ? state : frozenCopy(next);
+      const next = update(state, push);
+      if (next === undefined) return state;
+      return freezes ? frozenCopy(next) : next;
     } catch (cause) {
       // Not thrown: the cause can be another user's change, such as the removal of the item.
       console.error(`simurgh: push ${push.event}: optimistic has thrown`, cause);

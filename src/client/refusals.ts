@@ -51,3 +51,16 @@ export function isFromServer({ code }: ServerReply): boolean {
 export function isOverChannelLimit({ response }: ServerReply): boolean {
   return Object(response).reason === "too many channels joined";
 }
+
+/** Whether an action that waits in a queue is retried after this reply. The room doesn't count it as handled. */
+export function mayPassInQueue(reply: ServerReply): boolean {
+  return reply.code === "out_of_order" || (isFromServer(reply) && isTemporary(reply));
+}
+
+/** Whether an action's reply comes from its room, which repeats its first one. Other replies say nothing about an earlier attempt. */
+export function isAnswerOfRoom(reply: ServerReply): boolean {
+  const isFromNode = ["unauthorized", "room_ended", "unmatched_topic", "channel_crashed"].includes(
+    reply.code ?? "",
+  );
+  return !isFromNode && !mayPassInQueue(reply);
+}

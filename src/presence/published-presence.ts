@@ -1,9 +1,9 @@
 import type { AttachedChannel, ChannelAttachment } from "../channels/attachment.js";
-import { pushIdOf } from "../channels/call.js";
 import { clientKeyOf } from "../channels/client-identity.js";
 import type { ClientPresence, Publication } from "../channels/presence-definition.js";
 import type { Message } from "../channels/protocol/message.js";
 import { clientPresenceEvents, presenceEvents } from "../channels/protocol/presence.js";
+import { pushIdOf } from "../channels/protocol/push-ref.js";
 import { heapBytesOfMessage, SMALL_MESSAGE_BYTES } from "../limits/message-memory.js";
 import type { NodeGuards } from "../limits/node-guards.js";
 import { error, isPromise, type MaybePromise, OK, Reply } from "../shared/result.js";

@@ -26,6 +26,11 @@ export const failures = {
   outputTooLarge: new Refusal("broadcasts too large"),
   tooManyTimers: new Refusal("too many timers"),
   historyUnavailable: new Refusal("history not available"),
+  outdatedPage: new Refusal("outdated page"),
+  /** The action before it in its queue hasn't been handled. */
+  outOfOrder: new Refusal("out of order"),
+  /** The action doesn't run now, and the room can't tell whether it has run before. */
+  outcomeUnknown: new Refusal("outcome unknown"),
   taskAborted: new Refusal("task aborted"),
 } as const;
 
@@ -45,4 +50,12 @@ const unavailableCodes = new Set(
  */
 export function isUnavailable(reply: Reply): reply is Refusal {
   return reply instanceof Refusal && unavailableCodes.has(reply.code);
+}
+
+/** Whether `simurgh/client` retries a waiting action after this reply, which the room therefore must not repeat. */
+export function mayPass(reply: Reply): boolean {
+  const code = reply instanceof Refusal ? reply.code : undefined;
+  return (
+    isUnavailable(reply) || code === failures.outOfOrder.code || code === failures.historyUnavailable.code
+  );
 }

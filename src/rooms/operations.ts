@@ -1,4 +1,5 @@
 import type { Caller } from "../channels/client-identity.js";
+import type { QueuePlace } from "../channels/protocol/push-ref.js";
 import type { UntypedRoom } from "../channels/room-definition.js";
 import { countPartsIn } from "../limits/message-memory.js";
 import type { CallOptions } from "./room-types.js";
@@ -44,6 +45,10 @@ export interface ActionCall extends Identified {
   /** The user of the client, for `onError`. Undefined for calls of the server. */
   readonly user?: string | undefined;
   readonly only?: CallOptions["only"];
+  /** The version of the state that `simurgh/client` has made the push for. The writer may run newer code than the client's node. */
+  readonly pageVersion?: number | undefined;
+  /** Set for an action that can wait for longer than the log remembers. Its `queue` is the key of a client. */
+  readonly place?: QueuePlace | undefined;
   /** Set if a final task makes the call. See `final-task-calls.ts`. */
   readonly finalTask?: string | undefined;
 }

@@ -182,6 +182,11 @@ export interface StateOptions<State> {
   /** Converts a state of an earlier version. It may run on any node, and more than once. Required if `version` is above 1. */
   readonly migrate?: ((stored: never, storedVersion: number) => State) | undefined;
   /**
+   * The oldest version whose pages can still read the state and call the actions, as after adding a field. Older pages close with
+   * `outdated page`. Default: `version`.
+   */
+  readonly oldestPageVersion?: number | undefined;
+  /**
    * Milliseconds after which a room ends if it has no clients, members, actions, timers or tasks. Default: the room stays in the store
    * until `room.end()`.
    */

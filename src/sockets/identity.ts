@@ -36,6 +36,8 @@ export interface Identity {
   readonly claims_hash: string | undefined;
   /** Differs if any assign or a permission does. Undefined in doubt. */
   readonly assigns_hash?: string | undefined;
+  /** Whether a page may keep data for this identity: the application has stated it for a user, or all clients have the same. */
+  readonly identity_lasts?: true | undefined;
 }
 
 interface IdentityContext {
@@ -75,12 +77,15 @@ export function identify(
   const identity = hasAssigns(socket) ? sign(description) : [description];
   const claims = credential?.claimsHash ? sign(`${description} ${credential.claimsHash}`) : identity;
 
+  const lasts = userId === undefined ? !needsKey(socket) : socket.identity !== undefined;
+
   return {
     user_hash: userId === undefined ? "" : hashOf(userId),
     identity,
     claims,
     claims_hash: claims[0],
     assigns_hash: credential && assignsHash(context, session, credential),
+    identity_lasts: lasts || undefined,
   };
 }
 

@@ -89,6 +89,7 @@ export function withDocument<
       idleMs,
       // Version 1 is a plain list of updates, as applications have stored it without this entry.
       version: 2,
+      oldestPageVersion: 1,
       migrate: ({ updates }: { updates: string[] }) => ({
         ...stateOf(docOf({ merged: [], updates })),
         unsavedEdits: 1,

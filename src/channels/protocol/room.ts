@@ -13,7 +13,7 @@ export const roomEvents = {
   wantDiffs: "phx_room_diffs",
   /** The client goes on in another room of the topic. It must drop the pushes that it has not sent yet. */
   lost: "phx_room_lost",
-  /** Tells `simurgh/client` that the topic has a room, so a state follows the reply `ok`. It is an event: a binary reply has no fields. */
+  /** Tells `simurgh/client` the `RoomTerms`, and that a state follows the reply `ok`. It is an event: a binary reply has no fields. */
   joining: "phx_room_joining",
   /** Every later state has the change of the push with this `id`. On the wire, a committed push is "counted". */
   committed: "phx_room_counted",
@@ -28,6 +28,21 @@ export const ROOM_ENDED_CLOSE = { room: "ended" } as const;
 /** The payloads of `phx_close` after `room.remove`, and if the view of a client's first state throws. */
 export const REMOVED_CLOSE = { reason: "removed from room" } as const;
 export const VIEW_CRASHED_CLOSE = { reason: "view crashed" } as const;
+
+/** The payload of `phx_room_joining`: what a node's code can do for a page. */
+export type RoomTerms = {
+  /** The pattern of the route. All its topics have the same versions. */
+  readonly route: string;
+  /** The version of the states that the node sends. */
+  readonly version: number;
+  /** The oldest version of a page that can read them. */
+  readonly oldest: number;
+  /** The events that are actions, which can wait in a queue. */
+  readonly actions: readonly string[];
+};
+
+/** Maximum actions of a queue that a client has under way. */
+export const QUEUE_WINDOW = 100;
 
 export const REJOIN_PARAM = "phx_room";
 export const REJOIN_PUSHES_MAX = 100;

@@ -1,7 +1,8 @@
 /** A topic stays joined for the pushes of components that are gone, with the params that those pushes were made for. */
 
 import type { JoinParams, ParamsSource } from "../join-params.js";
-import { type Push, whenSettled } from "../pushes.js";
+import type { Push } from "../push.js";
+import { whenSettled } from "../pushes.js";
 import type { Socket } from "../socket.js";
 import type { Params } from "../subscriber.js";
 import type { Topic } from "../topic.js";

@@ -12,6 +12,7 @@ import {
   type PresentEntries,
   type TypesAt,
   type UntypedChannelBinding,
+  type WithOptions,
 } from "../bindings/channel-binding.js";
 import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
 import type { EventList } from "../bindings/event-list.js";
@@ -42,9 +43,9 @@ export interface BoundChannel<Types> extends Readable<ChannelSnapshot<Types>>, C
 export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,
   topic: Source<Topic | null | undefined>,
-  ...[params]: RejoinArguments<TypesAt<App, Topic>>
+  ...[params, options]: WithOptions<RejoinArguments<TypesAt<App, Topic>>, TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = bindingsByTopic(client, () => params, untrack);
+  const bindingOf = bindingsByTopic(client, () => params, options, untrack);
   const topics = toReadable(topic);
   const current = derived(topics, bindingOf);
   // The store of a function changes only with the next effects. A push before them must not go to the previous topic.
@@ -99,6 +100,11 @@ export function usePresence<Meta = PresenceMeta, Fields = unknown>(
 ): Readable<PresentEntries<Meta, Fields>> {
   const presence = useBinding(derived(channel.current, (binding) => binding.presence()));
   return presence as Readable<PresentEntries<Meta, Fields>>; // The caller says what the server tracks.
+}
+
+/** How many of a topic's pushes have no reply yet. */
+export function usePendingCount(channel: Pick<BoundChannel<unknown>, "current">): Readable<number> {
+  return useBinding(derived(channel.current, (binding) => binding.pendingCount()));
 }
 
 /** The presences that the other clients have set, in a channel with `.presence(…)`. */

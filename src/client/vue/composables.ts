@@ -9,6 +9,7 @@ import {
   type PresentEntries,
   type TypesAt,
   type UntypedChannelBinding,
+  type WithOptions,
 } from "../bindings/channel-binding.js";
 import { bindConnection, type Connectable } from "../bindings/connection-binding.js";
 import type { EventList } from "../bindings/event-list.js";
@@ -59,9 +60,9 @@ export interface BoundChannel<Types> extends ChannelActions<Types> {
 export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   client: Client<App>,
   topic: Source<Topic | null | undefined>,
-  ...[params]: Sources<JoinArguments<TypesAt<App, Topic>>>
+  ...[params, options]: WithOptions<Sources<JoinArguments<TypesAt<App, Topic>>>, TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = bindingsByTopic(client, () => toValue(params), untrack);
+  const bindingOf = bindingsByTopic(client, () => toValue(params), options, untrack);
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
 
@@ -120,6 +121,12 @@ export function usePresence<Meta = PresenceMeta, Fields = unknown>(
   const presenceOf = memoizeLast((binding: UntypedChannelBinding) => binding.presence());
   const presence = useBinding(() => presenceOf(channel.getBinding()));
   return presence as ComputedRef<PresentEntries<Meta, Fields>>; // The caller says what the server tracks.
+}
+
+/** How many of a topic's pushes have no reply yet. */
+export function usePendingCount(channel: Pick<BoundChannel<unknown>, "getBinding">): ComputedRef<number> {
+  const countOf = memoizeLast((binding: UntypedChannelBinding) => binding.pendingCount());
+  return useBinding(() => countOf(channel.getBinding()));
 }
 
 /** The presences that the other clients have set, in a channel with `.presence(…)`. */

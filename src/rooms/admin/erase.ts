@@ -121,5 +121,5 @@ async function eraseBesideRecord(
   beforeVersion = Number.MAX_SAFE_INTEGER,
 ): Promise<void> {
   await host.store.eraseLog?.(room, beforeVersion);
-  await new RoomStorage(host.store, room, host).removeSnapshots(undefined);
+  await new RoomStorage(host.store, room, host).removeRemains(undefined);
 }

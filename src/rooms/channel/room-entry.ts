@@ -1,8 +1,8 @@
 import type { AttachedChannel } from "../../channels/attachment.js";
-import { pushIdOf } from "../../channels/call.js";
 import { pushKeyOf } from "../../channels/client-identity.js";
 import type { Payload } from "../../channels/delivery/broadcast.js";
 import { Refusal } from "../../channels/delivery/refusal.js";
+import { pushIdOf } from "../../channels/protocol/push-ref.js";
 import { type KnownBlocks, REJOIN_PARAM, type RoomRejoin, roomEvents } from "../../channels/protocol/room.js";
 import type { Cancel } from "../../shared/clock.js";
 import { OK, Reply } from "../../shared/result.js";

@@ -10,7 +10,7 @@ export async function makeWay({ store, context }: RoomHost): Promise<void> {
 
   for (const [topic, tag] of unchangedRooms.take(clock.monotonic())) {
     await store.remove(topic, tag);
-    await new RoomStorage(store, topic, context).removeSnapshots(undefined);
+    await new RoomStorage(store, topic, context).removeRemains(undefined);
     if ((store.heapBytes ?? 0) < memory.bytesMax * FREED_TO_SHARE) return;
   }
 }

@@ -34,8 +34,8 @@ import {
   SNAPSHOT_REQUESTS_BYTES,
   slotVersionOf,
 } from "./snapshots.js";
-import { expiryKey, SNAPSHOTS_DUE_AT_MS, slotKey } from "./system-keys.js";
-import { writeSystemRecord } from "./system-records.js";
+import { expiryKey, receiptsKey, SNAPSHOTS_DUE_AT_MS, slotKey } from "./system-keys.js";
+import { removeSystemRecords, writeSystemRecord } from "./system-records.js";
 
 /** What the store has for a room. */
 export interface Reading {
@@ -161,9 +161,17 @@ export class RoomStorage {
     }
   }
 
-  /** The snapshots go first, because nothing would lead to them afterwards. */
+  /** For a room that has ended: removes its snapshots and its archive of receipts. */
+  async removeRemains(known: RoomRecord | undefined): Promise<void> {
+    await Promise.all([
+      this.removeSnapshots(known),
+      removeSystemRecords(this.#store, [receiptsKey(this.#topic)]),
+    ]);
+  }
+
+  /** The record goes last, because nothing would lead to the rest afterwards. */
   async remove(record: RoomRecord): Promise<void> {
-    await this.removeSnapshots(record);
+    await this.removeRemains(record);
     await this.#store.remove(this.#topic, record.tag);
   }
 

@@ -1,5 +1,6 @@
+import type { Owner } from "../../client/owner.js";
 import type { Socket } from "../../client/socket.js";
-import type { Owner, User } from "../../client/user.js";
+import type { User } from "../../client/user.js";
 
 /** Whose document it is: the first user who has edited or synced it. Other parts of the identity don't count, because the topic names it. */
 export class DocumentUser {

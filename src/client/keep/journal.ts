@@ -1,0 +1,281 @@
+import { queueAndNumberOf } from "../../channels/protocol/push-ref.js";
+import { QUEUE_WINDOW } from "../../channels/protocol/room.js";
+import { after, type Cancel } from "../timer.js";
+import { type Database, resultOf, type Tables } from "./database.js";
+import type { Failure, KeptAction, KeptState, Transmission } from "./records.js";
+
+/** Milliseconds until a new state is written. It can be large, and change many times a second. */
+const checkpointMs = 500;
+/** Milliseconds between two attempts while IndexedDB fails. */
+const retryMs = 5_000;
+/** The states of the topics that were used last are kept. */
+const statesMax = 100;
+
+/** An action, and how far the database has it. */
+export interface Row {
+  action: KeptAction;
+  stage: "new" | "writing" | "stored";
+  /** Whether the database has its first transmission, or never will. */
+  isMarked: boolean;
+}
+
+/** An action that has failed. */
+export interface Report {
+  readonly action: KeptAction;
+  readonly failure: Failure;
+  /** Whether this page has made it. */
+  readonly isOwn: boolean;
+  /** Tells the application, unless that has happened. Returns false if a later page must be told. */
+  tell(): boolean;
+}
+
+export interface JournalOwner {
+  /** Undefined if there is no state to keep. */
+  currentState(): KeptState | undefined;
+  /** `gone`: another tab has finished these actions. `sentElsewhere`: it has sent those. */
+  written(outcome: { stored: readonly Row[]; gone: readonly Row[]; sentElsewhere: readonly Row[] }): void;
+  failed(cause: unknown): void;
+}
+
+interface Batch {
+  readonly added: readonly Row[];
+  readonly marked: readonly (readonly [row: Row, sent: Transmission])[];
+  readonly removed: readonly string[];
+  readonly reports: readonly Report[];
+  readonly state: KeptState | "erased" | undefined;
+}
+
+/**
+ * Writes one topic's actions and state, in one transaction at a time. A confirmed action is removed together with storing a state that has
+ * its change, so that the next page shows each change once.
+ */
+export class Journal {
+  readonly #database: Database;
+  readonly #scope: string;
+  readonly #owner: JournalOwner;
+  readonly #added = new Set<Row>();
+  readonly #marked = new Map<Row, Transmission>();
+  readonly #dropped: string[] = [];
+  readonly #confirmed: string[] = [];
+  readonly #reports: Report[] = [];
+  /** The ids of the settled actions that the database may still have. */
+  readonly #lingering = new Set<string>();
+  #state: "written" | "changed" | "due" | "erased" = "written";
+  #isWriting = false;
+  #isDue = false;
+  #hasFailed = false;
+  #cancelCheckpoint: Cancel | undefined;
+  #cancelRetry: Cancel | undefined;
+  /** Called when all is written. */
+  readonly #waiters: (() => void)[] = [];
+
+  constructor(database: Database, scope: string, owner: JournalOwner) {
+    this.#database = database;
+    this.#scope = scope;
+    this.#owner = owner;
+  }
+
+  /** Whether so many actions linger that the room might forget their replies. */
+  get isBehind(): boolean {
+    return this.#lingering.size >= QUEUE_WINDOW;
+  }
+
+  get isIdle(): boolean {
+    return this.#lingering.size === 0 && !this.#isWriting;
+  }
+
+  oldestLingering(queue: string): number | undefined {
+    const places = [...this.#lingering].map(queueAndNumberOf);
+    const numbers = places.flatMap((place) => (place?.queue === queue ? [place.number] : []));
+    return numbers.length === 0 ? undefined : Math.min(...numbers);
+  }
+
+  add(row: Row): void {
+    this.#added.add(row);
+    if (this.#cancelRetry === undefined) this.#writeSoon();
+  }
+
+  mark(row: Row, sent: Transmission): void {
+    if (this.#marked.has(row)) return;
+    this.#marked.set(row, sent);
+    this.#writeSoon();
+  }
+
+  /** Removes an action that has changed nothing. */
+  drop(row: Row): void {
+    this.#settle(row);
+    this.#dropped.push(row.action.id);
+    this.#writeSoon();
+  }
+
+  confirm(row: Row): void {
+    this.#settle(row);
+    this.#confirmed.push(row.action.id);
+    this.stateChanged();
+    if (this.#confirmed.length >= QUEUE_WINDOW / 2) this.checkpoint();
+  }
+
+  report(row: Row, report: Report): void {
+    this.#settle(row);
+    this.#reports.push(report);
+    this.#writeSoon();
+  }
+
+  stateChanged(): void {
+    if (this.#state !== "due") this.#state = "changed";
+    this.#cancelCheckpoint ??= after(this.#hasFailed ? retryMs : checkpointMs, () => this.checkpoint());
+  }
+
+  /** Writes the state now, if it has changed. */
+  checkpoint(): void {
+    this.#cancelCheckpoint?.();
+    this.#cancelCheckpoint = undefined;
+    if (this.#state === "changed") this.#state = "due";
+    this.#writeSoon();
+  }
+
+  eraseState(): void {
+    this.#state = "erased";
+    this.checkpoint();
+  }
+
+  /** Resolves after one more attempt to write everything. */
+  close(): Promise<void> {
+    this.checkpoint();
+    return new Promise<void>((resolve) => this.#waiters.push(resolve)).then(() => this.#cancelRetry?.());
+  }
+
+  #settle(row: Row): void {
+    this.#added.delete(row);
+    this.#marked.delete(row);
+    this.#lingering.add(row.action.id);
+  }
+
+  #writeSoon(): void {
+    this.#isDue = true;
+    if (this.#isWriting) return;
+
+    this.#isWriting = true;
+    queueMicrotask(() => void this.#writeAll());
+  }
+
+  async #writeAll(): Promise<void> {
+    while (this.#isDue) {
+      this.#isDue = false;
+      const outcome = await this.#write(this.#takeBatch());
+
+      this.#isWriting = this.#isDue;
+      const continues = this.#isWriting;
+      this.#owner.written(outcome);
+      if (!continues) break;
+    }
+    if (!this.#isWriting) for (const resolve of this.#waiters.splice(0)) resolve();
+  }
+
+  #takeBatch(): Batch {
+    const isCheckpoint = this.#state === "due" || this.#state === "erased";
+    const newState = this.#state === "due" ? this.#owner.currentState() : undefined;
+    const batch: Batch = {
+      added: [...this.#added],
+      marked: [...this.#marked],
+      removed: [...this.#dropped.splice(0), ...(isCheckpoint ? this.#confirmed.splice(0) : [])],
+      reports: this.#reports.splice(0),
+      state: this.#state === "erased" ? "erased" : newState,
+    };
+
+    for (const row of batch.added) row.stage = "writing";
+    if (isCheckpoint) this.#state = "written";
+    return batch;
+  }
+
+  /** Never rejects. */
+  async #write(batch: Batch): Promise<Parameters<JournalOwner["written"]>[0]> {
+    let found: readonly (KeptAction | undefined)[] | undefined;
+
+    try {
+      found = await this.#database.transact((tables) => this.#apply(tables, batch));
+      if (batch.added.length > 0 || batch.state !== undefined) this.#hasFailed = false;
+    } catch (cause) {
+      await this.#recover(batch, cause);
+    }
+
+    for (const id of [...batch.removed, ...batch.reports.map(({ action }) => action.id)])
+      this.#lingering.delete(id);
+    for (const row of batch.added) {
+      row.stage = found === undefined ? "new" : "stored";
+      if (found !== undefined) this.#added.delete(row);
+    }
+
+    const gone: Row[] = [];
+    const sentElsewhere: Row[] = [];
+    for (const [index, [row, sent]] of batch.marked.entries()) {
+      const earlier = found?.[index];
+      this.#marked.delete(row);
+      row.isMarked = true;
+      row.action = { ...row.action, sent: earlier?.sent ?? sent, epoch: row.action.epoch ?? sent.epoch };
+
+      if (found !== undefined && (earlier === undefined || earlier.failure)) gone.push(row);
+      else if (earlier?.sent) sentElsewhere.push(row);
+    }
+    return { stored: found === undefined ? [] : batch.added, gone, sentElsewhere };
+  }
+
+  /** A full disk may still take what only removes. The actions go on without the database, which gets them later if it can. */
+  async #recover({ removed, reports, state }: Batch, cause: unknown): Promise<void> {
+    if (!this.#hasFailed) this.#owner.failed(cause);
+    this.#hasFailed = true;
+
+    this.#cancelRetry ??= after(retryMs, () => {
+      this.#cancelRetry = undefined;
+      if (this.#added.size > 0) this.#writeSoon();
+    });
+
+    const rest: Batch = { added: [], marked: [], removed, reports, state: state && "erased" };
+    if (removed.length + reports.length === 0 && state === undefined) return;
+
+    // The owner knows of the failure.
+    await this.#database.transact((tables) => this.#apply(tables, rest)).catch(() => {});
+    for (const report of reports) report.tell();
+  }
+
+  /** Returns what the database had for each marked action. */
+  async #apply({ actions, states }: Tables, batch: Batch): Promise<(KeptAction | undefined)[]> {
+    for (const { action } of batch.added) actions.put(action);
+    for (const id of batch.removed) actions.delete(id);
+    if (batch.state === "erased") states.delete(this.#scope);
+
+    const marking = batch.marked.map(async ([{ action }, sent]) => {
+      const found = await resultOf(actions.get(action.id));
+      if (found && !found.sent && !found.failure)
+        actions.put({ ...found, sent, epoch: found.epoch ?? sent.epoch });
+      return found;
+    });
+
+    // Of several tabs that have sent an action, only one reports it.
+    const reporting = batch.reports.map(async ({ action, failure, tell, isOwn }) => {
+      const found = await resultOf(actions.get(action.id));
+      if (found === undefined && !isOwn) return;
+
+      if (tell()) actions.delete(action.id);
+      else actions.put({ ...action, failure });
+    });
+
+    const storing = typeof batch.state === "object" && putState(states, batch.state);
+    const [found] = await Promise.all([Promise.all(marking), storing, ...reporting]);
+    return found;
+  }
+}
+
+async function putState(states: Tables["states"], state: KeptState): Promise<void> {
+  const found = await resultOf(states.get(state.scope));
+  const isNewer =
+    found?.epoch === state.epoch && found.revision > state.revision && found.params === state.params;
+  // Another tab has stored it.
+  if (isNewer) return;
+
+  states.put(state);
+  if (found !== undefined) return;
+
+  const oldestFirst = await resultOf(states.index("atMs").getAllKeys());
+  for (const scope of oldestFirst.slice(0, -statesMax)) if (scope !== state.scope) states.delete(scope);
+}
