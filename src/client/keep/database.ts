@@ -108,8 +108,10 @@ export class Database {
       states: transaction.objectStore("states"),
     });
 
-    const [result] = await Promise.all([working, completed]);
-    return result;
+    // If the transaction is aborted, its error names the cause, and that of a request doesn't.
+    await Promise.allSettled([working, completed]);
+    await completed;
+    return working;
   }
 
   async #open(): Promise<OpenDatabase> {

@@ -440,16 +440,9 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     }
 
     socket.pushes.restore(pushes);
-    for (const push of pushes) {
-      socket.pushes.saved(push);
+    for (const push of pushes) socket.pushes.saved(push);
+    this.#showChanges(pushes);
 
-      // The server's state may have the change of an action that was sent.
-      const isLacking = this.#kept ? !this.#kept.included.includes(push.id) : push.transmissions === 0;
-      const isReadable = this.#kept === undefined || (push.pageVersion ?? 0) >= this.#kept.oldest;
-      if (push.observer && isLacking && isReadable) room.changes.add(push, this.#updater(), undefined);
-    }
-
-    if (pushes.length > 0) room.changes.sortLike(socket.pushes.all(this.#topic));
     if (state !== undefined && state === this.#kept) queue.see(state.route, state.version);
     this.review();
     if (pushes.length > 0) room.refresh();
@@ -469,7 +462,22 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 
   #showKept({ state, revision, epoch }: KeptState): void {
     this.#topic.room.showKept({ state: JSON.parse(state), version: revision, epoch });
+    this.#showChanges([...this.#entries].flatMap(([push, { isOwn }]) => (isOwn ? [] : [push])));
     this.#topic.room.refresh();
+  }
+
+  /** Shows the changes of earlier pages that the state lacks. The server's state may have those that were sent. */
+  #showChanges(pushes: readonly Push[]): void {
+    const kept = this.#kept;
+    const { changes } = this.#topic.room;
+
+    for (const push of pushes) {
+      const isLacking = kept ? !kept.included.includes(push.id) : push.transmissions === 0;
+      const isReadable = kept === undefined || (push.pageVersion ?? 0) >= kept.oldest;
+      if (push.observer && isLacking && isReadable && !changes.has(push.id))
+        changes.add(push, this.#updater(), undefined);
+    }
+    if (pushes.length > 0) changes.sortLike(this.#user.socket.pushes.all(this.#topic));
   }
 
   #takesOver(action: KeptAction, inUse: ReadonlySet<string>): boolean {

@@ -21,6 +21,8 @@ export class Network {
   readonly #prng: Prng;
   /** Ends each open socket and request. */
   readonly #open = new Map<() => void, RoomNode>();
+  /** What the sockets lose without closing. */
+  readonly #silent = new WeakMap<() => void, "replies" | "everything">();
   #downUntilMs = 0;
 
   constructor(cluster: RoomCluster, prng: Prng) {
@@ -32,6 +34,13 @@ export class Network {
   drop(forMs: number): void {
     this.#downUntilMs = systemClock.now() + forMs;
     for (const cut of [...this.#open.keys()]) cut();
+  }
+
+  /** Like `drop`, but neither side is told. With `replies`, the client's frames still arrive. */
+  silence(loses: "replies" | "everything", forMs: number): void {
+    this.#downUntilMs = systemClock.now() + forMs;
+    for (const cut of this.#open.keys())
+      if (this.#silent.get(cut) !== "everything") this.#silent.set(cut, loses);
   }
 
   dropDeadNodes(): void {
@@ -107,7 +116,7 @@ export class Network {
       socket.onclose?.({ code, reason });
     };
     this.#open.set(cut, node);
-    const [up, down] = [this.#createLane(cut), this.#createLane(cut)];
+    const [up, down] = [this.#createLane(cut, "up"), this.#createLane(cut, "down")];
 
     up(async () => {
       const offered = protocols.length > 0 ? { "sec-websocket-protocol": protocols.join(", ") } : {};
@@ -131,12 +140,13 @@ export class Network {
   }
 
   /** One direction of a socket. It keeps the order. */
-  #createLane(cut: () => void): (arrive: () => unknown) => void {
+  #createLane(cut: () => void, way: "up" | "down"): (arrive: () => unknown) => void {
+    const passes = () => !this.#silent.has(cut) || (way === "up" && this.#silent.get(cut) === "replies");
     let lastMs = 0;
 
     return (arrive) => {
       lastMs = Math.max(lastMs + this.#prng.between(0, 1), systemClock.now() + this.#latencyMs());
-      systemClock.after(lastMs - systemClock.now(), () => this.#open.has(cut) && arrive());
+      systemClock.after(lastMs - systemClock.now(), () => this.#open.has(cut) && passes() && arrive());
     };
   }
 

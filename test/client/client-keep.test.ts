@@ -1,0 +1,319 @@
+import { describe, expect, it } from "vitest";
+import { connect, indexedDb } from "../../src/client.js";
+import { useWorld } from "../simulator/tunnels/use-world.js";
+import type { AppOptions, Tab } from "../simulator/tunnels/world.js";
+import { settled } from "../support/rooms/room-cluster.js";
+
+const createWorld = useWorld();
+
+/** Ada has stored item 1. Then she has sent 2 into a tunnel, and made 3 and -4 offline. Her tab is still open. */
+async function workOffline(app?: AppOptions, more: object = {}, params?: object) {
+  const world = createWorld();
+  await world.startNode(app);
+  const tab = world.openTab();
+  const open = tab.open({ ...tab.kept, ...more }, "room:1", params);
+  await world.pass(500);
+  void open.add(1);
+  await world.pass(1_500);
+
+  world.goOffline("replies");
+  void open.add(2);
+  await world.waitLong();
+  for (const id of [3, -4]) void open.add(id);
+  await world.pass(100);
+
+  async function reload(options: (tab: Tab) => object = ({ kept }) => kept, nextParams?: object) {
+    for (const other of world.tabs) other.close();
+    const next = world.openTab();
+    const reopened = next.open(options(next), "room:1", nextParams);
+    await world.pass(100);
+    return { tab: next, ...reopened };
+  }
+  return { world, tab, ...open, reload };
+}
+
+const reasons = ({ refusals }: Tab) => refusals.map(({ id, reason, mayHaveRun }) => [id, reason, mayHaveRun]);
+const allReportedAs = (reason: string) => [
+  [2, reason, true],
+  [3, reason, false],
+  [-4, reason, false],
+];
+
+describe("a channel with keep", () => {
+  it.each([0, 8, 40])(
+    "opens offline after %i days, stores each change once, and reports a refusal",
+    async (days) => {
+      const { world, reload } = await workOffline();
+      await world.restart({}, days * 86_400_000);
+
+      const { tab, add, shown, board } = await reload();
+      void add(5);
+      expect([shown(), board.pendingCount]).toEqual([[1, 2, 3, -4, 5], 4]);
+
+      const seen: unknown[] = [];
+      board.onState(({ items }) => seen.push(items.filter((id) => id > 0).join()));
+      await world.goOnline();
+      expect(new Set(seen)).toEqual(new Set(["1,2,3,5"]));
+      expect((await world.stored()).items).toEqual([1, 2, 3, 5]);
+      expect(reasons(tab)).toEqual([[-4, "negative", false]]);
+
+      world.goOffline();
+      const again = await reload();
+      expect([again.shown(), again.board.pendingCount, again.tab.refusals]).toEqual([[1, 2, 3, 5], 0, []]);
+    },
+  );
+
+  it("leaves an open tab's changes to that tab, and takes them over when it closes", async () => {
+    const { world, tab } = await workOffline();
+    const second = world.openTab();
+    const { shown } = second.open();
+    await world.pass(100);
+    expect(shown()).toEqual([1]);
+
+    tab.close();
+    await world.pass(100);
+    expect(shown()).toEqual([1, 2, 3, -4]);
+  });
+
+  it("keeps its state through a renewToken() before the first greeting", async () => {
+    const { world, reload } = await workOffline();
+    const { tab, shown } = await reload();
+    void tab.client.renewToken();
+    await world.pass(100);
+    expect(shown()).toEqual([1, 2, 3, -4]);
+
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([1, 2, 3]);
+  });
+
+  it("sends the changes of a board that the page has left, and reports their refusals at the next visit", async () => {
+    const { world, tab, board } = await workOffline();
+    board.leave();
+    await world.goOnline();
+    expect([(await world.stored()).items, tab.refusals]).toEqual([[1, 2, 3], []]);
+
+    tab.open();
+    await world.pass(500);
+    expect(reasons(tab)).toEqual([[-4, "negative", false]]);
+  });
+
+  it("tells a caller at disconnect() that its push is kept", async () => {
+    const { world, tab, reload } = await workOffline();
+    tab.client.disconnect();
+    await world.pass(100);
+    expect([tab.outcomes.get(3), tab.refusals]).toEqual(["kept for later", []]);
+
+    await reload();
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([1, 2, 3]);
+  });
+
+  it.each(["signal", "latest"])("forgets a push that was withdrawn by %s", async (way) => {
+    const { world, add, reload } = await workOffline();
+    const controller = new AbortController();
+    void add(5, { signal: controller.signal, latest: true });
+    await world.pass(100);
+
+    if (way === "signal") controller.abort();
+    void add(6, { latest: way === "latest" });
+    await world.pass(100);
+    expect((await reload()).shown()).toEqual([1, 2, 3, -4, 6]);
+  });
+
+  it("keeps neither a push with its own timeout nor one for a regular handler", async () => {
+    const { world, add, board, reload } = await workOffline();
+    void add(5, { timeoutMs: 600_000 });
+    board.push("handle", { id: 6 }).catch(() => {});
+    await world.pass(100);
+
+    expect((await reload()).board.pendingCount).toBe(3);
+  });
+});
+
+describe("kept data", () => {
+  it.each([
+    ["another user", "bob acme"],
+    ["a guest", undefined],
+  ])("is neither shown to nor sent by %s, and waits for its own", async (_, cookie) => {
+    const { world, reload } = await workOffline();
+    world.cookie = cookie;
+    const other = await reload();
+    expect([other.shown(), other.board.pendingCount]).toEqual([undefined, 0]);
+
+    await world.goOnline();
+    expect([(await world.stored()).items, other.tab.refusals]).toEqual([[1, 2], []]);
+
+    world.cookie = "ada acme";
+    await reload();
+    await world.pass(1_000);
+    expect((await world.stored()).by).toEqual({ 1: "ada acme", 2: "ada acme", 3: "ada acme" });
+  });
+
+  it("is not sent with another user's cookie, if the page still expects its own", async () => {
+    const { world, reload } = await workOffline();
+    const { shown } = await reload();
+    world.cookie = "bob acme";
+    await world.goOnline();
+
+    expect([(await world.stored()).items, shown()]).toEqual([[1, 2], undefined]);
+    expect(await world.profile.dump("states")).toBe("[]");
+  });
+
+  it.each([null, "bob"])(
+    "loses its states when the page's user becomes %s, and keeps its actions",
+    async (user) => {
+      const { world, tab, shown, board } = await workOffline();
+      tab.user = user;
+      world.cookie = user === null ? undefined : "bob acme";
+      void tab.client.renewToken();
+      await world.pass(1_000);
+      expect([shown(), board.pendingCount, await world.profile.dump("states")]).toEqual([undefined, 0, "[]"]);
+
+      await world.goOnline();
+      expect([(await world.stored()).items, tab.refusals]).toEqual([[1, 2], []]);
+
+      tab.user = "ada";
+      world.cookie = "ada acme";
+      void tab.client.renewToken();
+      await world.pass(3_000);
+      expect(shown()).toEqual([1, 2, 3]);
+      expect(reasons(tab)).toEqual([[-4, "negative", false]]);
+    },
+  );
+
+  it("is reported if its user returns with another identity, like what the page has changed in it", async () => {
+    const { world, reload } = await workOffline();
+    world.cookie = "ada globex";
+    const { tab, add } = await reload();
+    void add(5);
+    await world.goOnline();
+
+    expect(reasons(tab).toSorted()).toEqual(
+      [...allReportedAs("claims changed"), [5, "claims changed", false]].toSorted(),
+    );
+    expect((await world.stored()).items).toEqual([1, 2]);
+  });
+
+  it("is reported, and not shown, with other params", async () => {
+    const { world, reload } = await workOffline({}, {}, { org: "secret-1" });
+    expect(await world.profile.dump("actions")).not.toContain("secret-1");
+    const { tab, shown } = await reload(undefined, { org: "secret-2" });
+
+    expect([shown(), reasons(tab)]).toEqual([undefined, allReportedAs("params changed")]);
+  });
+
+  it("is reported and erased after a refused join", async () => {
+    const { world, reload } = await workOffline();
+    world.refusesJoins = true;
+    const { tab, shown } = await reload();
+    await world.goOnline();
+
+    expect([shown(), reasons(tab)]).toEqual([undefined, allReportedAs("not invited")]);
+    expect([await world.profile.dump("states"), await world.profile.dump("actions")]).toEqual(["[]", "[]"]);
+  });
+
+  it.each(["has ended", "is lost"])("is reported if its room %s", async (fate) => {
+    const { world, reload } = await workOffline();
+    if (fate === "is lost") await world.cluster.loseRoom("room:1");
+    const node = await world.restart();
+    if (fate === "has ended") await settled(node.endpoint.room("room:1").call("finish"));
+
+    const { tab, shown } = await reload();
+    await world.goOnline();
+    expect([shown(), reasons(tab)]).toEqual([[], allReportedAs("room ended")]);
+  });
+
+  it("is reported to an outdated page, and again after its reload", async () => {
+    const { world, tab, board, reload } = await workOffline({}, { version: 1 });
+    await world.restart({ version: 2 });
+    await world.goOnline();
+    expect([board.error?.reason, reasons(tab)]).toEqual(["outdated page", allReportedAs("outdated page")]);
+
+    const next = await reload(({ kept }) => ({ ...kept, version: 2 }));
+    await world.pass(500);
+    expect([next.shown(), reasons(next.tab)]).toEqual([[1, 2], allReportedAs("outdated page")]);
+  });
+
+  it.each([
+    [undefined, [1, 2], allReportedAs("outdated page")],
+    [1, [1, 2, 3], [[-4, "negative", false]]],
+  ])(
+    "isn't shown to a newer page, which sends it if oldestPageVersion is 1: %s",
+    async (oldestPageVersion, items, told) => {
+      const { world, reload } = await workOffline();
+      await world.restart({ version: 2, ...(oldestPageVersion && { oldestPageVersion }) });
+      const { tab, shown } = await reload(({ kept }) => ({ ...kept, version: 2 }));
+      expect(shown()).toBeUndefined();
+
+      await world.goOnline();
+      expect([shown(), reasons(tab)]).toEqual([items, told]);
+    },
+  );
+
+  it("has no states after eraseStates()", async () => {
+    const { world, tab } = await workOffline();
+    const erased = tab.keep.eraseStates();
+    await world.pass(10);
+    await erased;
+
+    expect(await world.profile.dump("states")).toBe("[]");
+  });
+});
+
+describe("a page that can't keep anything", () => {
+  it.each([
+    ["IndexedDB is missing", "missing", true, true, "no IndexedDB"],
+    ["IndexedDB is full", "full", true, true, "IndexedDB has aborted"],
+    ["the socket has no identity option", "works", false, true, "`identity`"],
+    ["the client has no user option", "works", true, false, "the client's `user`"],
+  ] as const)(
+    "is told once that %s, and works as without keep",
+    async (_, storage, hasIdentity, statesUser, error) => {
+      const world = createWorld();
+      world.profile.storage = storage;
+      await world.startNode({ hasIdentity });
+      const tab = world.openTab(statesUser);
+      const { add, shown } = tab.open();
+      await world.pass(1_500);
+
+      world.goOffline("replies");
+      void add(1);
+      await world.waitLong();
+      for (const id of [-2, 3]) void add(id);
+      await world.pass(1_000);
+      expect([await world.profile.dump("states"), await world.profile.dump("actions")]).toEqual(["[]", "[]"]);
+
+      await world.goOnline();
+      expect([shown(), (await world.stored()).items]).toEqual([
+        [1, 3],
+        [1, 3],
+      ]);
+      expect([tab.errors, reasons(tab)]).toEqual([
+        [expect.stringContaining(error)],
+        [[-2, "negative", false]],
+      ]);
+    },
+  );
+
+  it("keeps its actions once the disk has space again", async () => {
+    const { world, add, reload } = await workOffline();
+    world.profile.storage = "full";
+    void add(5);
+    await world.pass(1_000);
+    world.profile.storage = "works";
+    await world.pass(6_000);
+
+    expect((await reload()).shown()).toEqual([1, 2, 3, -4, 5]);
+  });
+
+  it.each([
+    [{ token: () => "t" }, { onRefused() {} }, "the client's `user`"],
+    [{}, {}, "`onRefused`"],
+    [{}, { onRefused() {}, timeoutMs: 1_000 }, "`timeoutMs`"],
+    [{}, { onRefused() {}, version: 0 }, "version must be"],
+  ])("is refused at once for the options %o and %o", (ofClient, ofChannel, message) => {
+    expect(() => connect("/socket", ofClient).channel("room:1", { keep: indexedDb(), ...ofChannel })).toThrow(
+      message,
+    );
+  });
+});
