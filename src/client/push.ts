@@ -19,6 +19,7 @@ export interface PushTopic {
   readonly params?: { readonly keyOfPushes: string | undefined };
   readonly queue?: PushQueue;
   readonly keeper?: PushKeeper | undefined;
+  readonly pendingCount?: number;
   countPending?(change: number): void;
 }
 

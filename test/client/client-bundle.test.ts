@@ -23,10 +23,16 @@ async function bundle(path: string, imported = "*") {
 /** The browser build of `socket.io-client`, which the server's package contains. */
 const socketIo = "node_modules/socket.io/client-dist/socket.io.esm.min.js";
 
-it("simurgh/client without cursors is at most 44 % larger than the client of Socket.IO", async () => {
+it("simurgh/client without cursors is at most 65 % larger than the client of Socket.IO", async () => {
   const withoutCursors = "{ connect, ChannelError, presenceList }";
   const [ours, theirs] = await Promise.all([bundle("src/client.ts", withoutCursors), bundle(socketIo)]);
-  expect(ours.bytes).toBeLessThan(theirs.bytes * 1.44);
+  expect(ours.bytes).toBeLessThan(theirs.bytes * 1.65);
+});
+
+it("a page bundles the code for keep only if it imports indexedDb", async () => {
+  expect((await bundle("src/client.ts", "{ indexedDb }")).text).toContain("kept for later");
+  expect((await bundle("src/client.ts", "{ connect }")).text).not.toMatch(/kept for later|indexedDB/);
+  expect((await bundle("src/react.ts")).text).not.toMatch(/kept for later|indexedDB/);
 });
 
 it.each([

@@ -172,6 +172,8 @@ describe("an action with a long timeout", () => {
     const { queues } = JSON.parse((await store.read("room:1")).record ?? "");
     expect(queues.receipts?.length ?? 0).toBeLessThan(40);
 
+    // As after a restart of the store's server.
+    world.cluster.storeEpoch = "next";
     const node = await world.restart({}, 7 * 86_400_000);
     await world.goOnline();
     expect([...tab.outcomes.values()]).toEqual(["ok", "negative"]);

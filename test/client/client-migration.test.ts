@@ -9,7 +9,11 @@ const release = (version: number) =>
   socket().channel(
     "post:*",
     channel()
-      .state(() => ({ likes: 6 }), { version, migrate: (old: { likes: number }) => old })
+      .state(() => ({ likes: 6 }), {
+        version,
+        oldestPageVersion: 1,
+        migrate: (old: { likes: number }) => old,
+      })
       .join(() => {})
       .action("like", ({ state }) => void state.likes++)
       .action("close", (room) => {

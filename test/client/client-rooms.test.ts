@@ -176,7 +176,7 @@ describe("a client in a room", () => {
     expect(wire.sent.join()).not.toContain("since");
   });
 
-  it("does not repeat a push after the server may have forgotten it", async () => {
+  it("repeats an action with a long timeout after a minute, and it counts once", async () => {
     const { handle, wire, join, count } = await open();
     await join();
 
@@ -187,8 +187,8 @@ describe("a client in a room", () => {
     onTestFinished(() => clock.mockRestore());
     wire.cut();
 
-    await expect(reply).rejects.toMatchObject({ status: "timeout" });
-    expect(count(wire.sent, "add")).toBe(1);
+    await expect(reply).resolves.toEqual({ count: 1 });
+    expect(count(wire.sent, "add")).toBe(2);
   });
 
   it("gets the state after it was away, but not the broadcasts", async () => {

@@ -1,3 +1,4 @@
+import { isSameInstance } from "../instances.js";
 import type { RoomRecord } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { SNAPSHOT_REQUESTS_BYTES } from "../storage/snapshots.js";
@@ -26,7 +27,6 @@ export interface Archive {
 }
 
 interface StoredArchive extends ReceiptList {
-  /** In another epoch, the store may have lost the commits that the receipts tell of. */
   readonly epoch: string;
   /** See `ArchiveName`. */
   readonly version: number;
@@ -127,9 +127,15 @@ export function isArchiveDue({ queues }: RoomRecord): boolean {
 }
 
 /** What is known of the receipts that have left `record`. */
-function usablePart(stored: StoredArchive | undefined, { epoch, queues }: RoomRecord): ReceiptList {
-  const version = queues?.archive?.version ?? 0;
-  return stored?.epoch === epoch && stored.version >= version ? stored : { since: version };
+function usablePart(stored: StoredArchive | undefined, record: RoomRecord): ReceiptList {
+  const version = record.queues?.archive?.version ?? 0;
+  if (stored === undefined || !isSameInstance(record, stored.epoch) || stored.version < version)
+    return { since: version };
+  if (stored.epoch === record.epoch) return stored;
+
+  // The store may have lost later commits, and kept their receipts.
+  const receipts = stored.receipts?.filter((receipt) => receipt.version <= version);
+  return { since: Math.min(stored.since, version), receipts };
 }
 
 /** Of a queue's receipts, the last one counts. */

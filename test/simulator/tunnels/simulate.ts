@@ -1,3 +1,4 @@
+import { systemClock } from "../../../src/system/clock.js";
 import { Prng } from "../../support/prng.js";
 import type { Refusal, Tab, World } from "./world.js";
 
@@ -27,7 +28,7 @@ export async function simulateTunnels(world: World, seed: number) {
   const violations: string[] = [];
   const changes: Change[] = [];
   const everyTab: Tab[] = [];
-  const startMs = Date.now();
+  const startMs = systemClock.now();
   let pages: Page[] = [];
 
   profile.hasLocks = prng.chance(0.8);
@@ -118,7 +119,7 @@ export async function simulateTunnels(world: World, seed: number) {
 
   for (let step = 1; step <= STEPS; step++) {
     const { name, run } = prng.pick(weighted) ?? { name: "nothing", run() {} };
-    trace.push(`${Date.now() - startMs} ms: ${name}, from change ${changes.length + 1} on`);
+    trace.push(`${systemClock.now() - startMs} ms: ${name}, from change ${changes.length + 1} on`);
     await run();
     // Without a pause, the next step can close a tab that is still writing.
     if (prng.chance(0.8)) await world.pass(prng.chance(0.3) ? prng.between(100, 3_000) : prng.between(0, 60));

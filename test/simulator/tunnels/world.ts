@@ -2,6 +2,7 @@ import { vi } from "vitest";
 import { z } from "zod";
 import { type ChannelOptions, type Client, connect, indexedDb, type Keep } from "../../../src/client.js";
 import { channel, type EndpointOptions, error, refuse, socket } from "../../../src/index.js";
+import { systemClock } from "../../../src/system/clock.js";
 import { turn } from "../../../src/testing/connection.js";
 import { Profile } from "../../support/browser/fake-profile.js";
 import { Prng } from "../../support/prng.js";
@@ -74,7 +75,7 @@ export class Tab {
   constructor(world: World, statesUser: boolean) {
     this.network = new Network(world.cluster, world.noise);
     this.network.cookie = () => world.cookie;
-    this.network.drop(world.offlineUntilMs - Date.now());
+    this.network.drop(world.offlineUntilMs - systemClock.now());
     this.user = world.cookie?.split(" ")[0] ?? null;
 
     this.#close = world.profile.openTab(() => {
@@ -158,9 +159,9 @@ export class World {
   /** Lets fake time pass. IndexedDB takes none. */
   async pass(durationMs: number): Promise<void> {
     let isOver = false;
-    setTimeout(() => {
+    systemClock.after(durationMs, () => {
       isOver = true;
-    }, durationMs);
+    });
 
     await this.#whenWritten();
     while (!isOver) {
@@ -194,7 +195,7 @@ export class World {
   /** Replaces all nodes with one. */
   async restart(app?: AppOptions, afterMs = 0): Promise<RoomNode> {
     for (const node of this.cluster.live) await this.stopNode(node);
-    vi.setSystemTime(Date.now() + afterMs);
+    vi.setSystemTime(systemClock.now() + afterMs);
     return this.startNode(app);
   }
 
@@ -206,7 +207,7 @@ export class World {
 
   /** `replies`, `everything`: the open connections lose these from now on, and nobody is told. */
   goOffline(loses?: "replies" | "everything", forMs = Number.POSITIVE_INFINITY): void {
-    this.offlineUntilMs = Date.now() + forMs;
+    this.offlineUntilMs = systemClock.now() + forMs;
 
     for (const { network } of this.tabs) {
       if (loses === undefined) network.drop(forMs);
