@@ -59,8 +59,6 @@ export function mayPassInQueue(reply: ServerReply): boolean {
 
 /** Whether an action's reply comes from its room, which repeats its first one. Other replies say nothing about an earlier attempt. */
 export function isAnswerOfRoom(reply: ServerReply): boolean {
-  const isFromNode = ["unauthorized", "room_ended", "unmatched_topic", "channel_crashed"].includes(
-    reply.code ?? "",
-  );
+  const isFromNode = ["unauthorized", "room_ended", "unmatched_topic"].includes(reply.code ?? "");
   return !isFromNode && !mayPassInQueue(reply);
 }

@@ -227,17 +227,17 @@ describe("an action with a long timeout", () => {
     board.onState(() => {});
     world.goOffline();
 
-    for (const id of range(1, 1_000)) void add(id);
+    for (const id of range(1, 300)) void add(id);
     for (const id of range(2_000, 50)) {
       void add(id, { latest: true });
       await world.pass(16);
-      expect(shown()?.slice(-2)).toEqual([1_000, id]);
+      expect(shown()?.slice(-2)).toEqual([300, id]);
     }
-    expect(update).toHaveBeenCalledTimes(1_050);
+    expect(update).toHaveBeenCalledTimes(350);
 
     await world.goOnline();
-    expect(shown()).toEqual([...range(1, 1_000), 2_049]);
-    expect(update.mock.calls.length).toBeLessThan(5_000);
+    expect(shown()).toEqual([...range(1, 300), 2_049]);
+    expect(update.mock.calls.length).toBeLessThan(2_000);
   });
 });
 

@@ -145,7 +145,7 @@ export class Import {
 
     this.#counts[record === undefined ? "skipped" : "imported"]++;
     if (record === undefined && this.#skippedTopics.length < NAMED_MAX) this.#skippedTopics.push(topic);
-    if (replace) await new RoomStorage(host.store, name, host).removeSnapshots(undefined);
+    if (replace) await new RoomStorage(host.store, name, host).removeRemains(undefined);
   }
 
   /** Does what a node does before it replaces the record of an ended room. */
