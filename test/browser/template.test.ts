@@ -1,12 +1,14 @@
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import app, { type App } from "../../create-simurgh/template/src/server.js";
+import { fileStore } from "../../src/index.js";
 import { accessibilityViolations } from "../support/browser/accessibility.js";
 import { type Browser, startBrowser, type Tab } from "../support/browser/browser.js";
 import { picture } from "../support/chat/chat-pictures.js";
+import { freePort } from "../support/http.js";
 import { root } from "../support/package/installed-package.js";
 import { requireChromium } from "../support/servers.js";
 import { until } from "../support/wait.js";
@@ -35,7 +37,12 @@ describe.skipIf(chromium.missing)("the pages of create-simurgh on Vite's develop
   let reportEdit: () => void;
   let endpoint: App;
   let browser: Browser;
-  let vite: { readonly resolvedUrls: { readonly local: string[] } | null; close(): Promise<void> };
+  let vite: {
+    readonly resolvedUrls: { readonly local: string[] } | null;
+    readonly middlewares: Parameters<typeof app>[1];
+    readonly moduleGraph: { invalidateAll(): void };
+    close(): Promise<void>;
+  };
 
   beforeAll(async () => {
     cpSync(join(root, "create-simurgh/template"), folder, { recursive: true });
@@ -115,5 +122,51 @@ describe.skipIf(chromium.missing)("the pages of create-simurgh on Vite's develop
     }
     await until(() => endpoint.stats().connections === before + 1, "only the latest client is connected");
     expect(problems).toEqual([]);
+  });
+
+  test("offer a reload after a migration, and then show the migrated votes", async () => {
+    function edit(file: string, before: string, after: string): void {
+      const path = join(folder, file);
+      writeFileSync(path, readFileSync(path, "utf8").replaceAll(before, after));
+    }
+
+    // The server has a port of its own, because Vite would reload the pages if its own server restarted.
+    const port = await freePort();
+    async function start(createApp: typeof app): Promise<App> {
+      const store = fileStore({ folder: join(folder, "rooms") });
+      const started = createApp({ secretKeyBase: "a secret only for this test", store }, vite.middlewares);
+      onTestFinished(() => started.stop());
+      await started.listen({ port, host: "127.0.0.1" });
+      return started;
+    }
+
+    const oldRelease = await start(app);
+    const url = `http://127.0.0.1:${port}`;
+    const tabs = [await browser.open(url), await browser.open(`${url}/plain.html`)];
+    for (const [index, { page }] of tabs.entries()) {
+      await page.getByRole("button", { name: `tacos ${index}` }).click();
+      await page.getByRole("button", { name: `tacos ${index + 1}` }).waitFor();
+      expect(await page.getByRole("alert").count()).toBe(0);
+    }
+
+    const files = ["src/poll.ts", "src/web/poll.tsx", "src/web/main.ts", "plain.html"];
+    for (const file of files) edit(file, "tacos", "burritos");
+    const migrate = "({ tacos, ...others }) => ({ ...others, burritos: tacos })";
+    edit("src/poll.ts", "burritos: 0 })", `burritos: 0 }), { version: 2, migrate: ${migrate} }`);
+    vite.moduleGraph.invalidateAll();
+    await oldRelease.stop();
+    await start((await import(join(folder, "src/server.ts"))).default);
+
+    for (const [index, tab] of tabs.entries()) {
+      const { page } = tab;
+      await page.getByRole("alert").getByText("This page is out of date.").waitFor();
+      expect(await page.getByRole("button").allTextContents()).toEqual(["Reload"]);
+      await look(tab, `outdated-${index}`);
+
+      await page.getByRole("button", { name: "Reload" }).click();
+      await page.getByRole("button", { name: `burritos ${index + 2}` }).click();
+      await page.getByRole("button", { name: `burritos ${index + 3}` }).waitFor();
+      expect(await page.getByRole("alert").count()).toBe(0);
+    }
   });
 });

@@ -18,3 +18,15 @@ export function Layout({ children }: { children: ReactNode }) {
     </>
   );
 }
+
+/** Shown when a deploy has migrated a room's state to a version that this page can't read. */
+export function ReloadOffer() {
+  return (
+    <p role="alert">
+      This page is out of date.{" "}
+      <button type="button" onClick={() => location.reload()}>
+        Reload
+      </button>
+    </p>
+  );
+}

@@ -23,4 +23,13 @@ for (const choice of ["pizza", "sushi", "tacos"] as const) {
   });
 }
 
+// A deploy has migrated the room's state to a version that this page can't read.
+poll.onStatus(() => {
+  if (poll.error?.reason !== "outdated page") return;
+
+  find(".poll").remove();
+  find("#outdated").removeAttribute("hidden");
+});
+find("#reload").addEventListener("click", () => location.reload());
+
 await poll.join();

@@ -1,10 +1,12 @@
 import { useChannel } from "simurgh/react";
 import { client } from "./client.ts";
+import { ReloadOffer } from "./layout.tsx";
 
 const choices = ["pizza", "sushi", "tacos"] as const;
 
 export function Poll() {
-  const { state, push } = useChannel(client, "poll:lunch");
+  const { state, error, push } = useChannel(client, "poll:lunch");
+  if (error?.reason === "outdated page") return <ReloadOffer />;
   if (!state) return null;
 
   return (
