@@ -216,6 +216,28 @@ describe.skipIf(chromium.missing)("the quickstart and the tutorial", { timeout: 
     await until(async () => (await leftOf(bob, "Book a room")) === "130px", "Bob sees the move");
   });
 
+  test("2: a move made during an outage of ten minutes stays, and is stored afterwards", async () => {
+    await run("npm", "run", "build");
+    const port = await freePort();
+    const start = () => serve([SIMURGH, "up", "dist/server.js", "--nodes", "1"], port);
+    const stop = await start();
+    const ada = await openTab(port, "Ada", (page) => page.clock.install());
+    await noteOn(ada, "Book a room").waitFor();
+
+    await stop();
+    await ada.getByText("Connecting…").waitFor();
+    await dragNote(ada, "Book a room", 140, 240);
+    await until(async () => (await leftOf(ada, "Book a room")) === "140px", "Ada sees her move");
+    for (let minute = 0; minute < 10; minute++) await ada.clock.fastForward(60_000);
+    expect(await leftOf(ada, "Book a room")).toBe("140px");
+
+    await start();
+    await ada.clock.fastForward(60_000); // Skips the pause before the next connection attempt.
+    const bob = await openTab(port, "Bob");
+    await until(async () => (await leftOf(bob, "Book a room")) === "140px", "Bob sees the move");
+    expect(await leftOf(ada, "Book a room")).toBe("140px");
+  });
+
   test("3: each tab shows the other's cursor, until that tab is closed", async () => {
     const { ada, bob, picture } = await openStep(3);
 

@@ -34,6 +34,9 @@ interface Backend {
 
 const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 30_000, interval: 50 });
 
+/** Well past the board's `idleMs`, to which a room adds a margin. */
+const expiryMs = 14 * 86_400_000;
+
 const range = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
@@ -201,6 +204,7 @@ describe.skipIf(missing)("the recipe of the board, on three nodes", () => {
       skipTime(5_000);
       return connect.mock.calls.length;
     }).toBeGreaterThan(11);
+    skipTime(expiryMs);
     await eventually(() => stateOf("unchanged")).toBeUndefined();
     expect(await stateOf("launch")).toMatchObject({ lanes: { done: [2, 1] } });
 
@@ -214,7 +218,7 @@ describe.skipIf(missing)("the recipe of the board, on three nodes", () => {
     await eventually(savedLanes).toMatchObject({ done: [2, 1] });
 
     await eventually(() => {
-      skipTime(5_000);
+      skipTime(expiryMs);
       return stateOf("launch");
     }).toBeUndefined();
 
