@@ -42,6 +42,7 @@ function showConnection(): void {
   const isJoined = auction.status === "joined" && reply !== undefined;
 
   killButton.disabled = !isJoined;
+  status.hidden = auction.error?.reason === "outdated page";
   if (!isJoined) {
     status.className = reply === undefined ? "connecting" : "reconnecting";
     status.textContent = status.className;
@@ -93,7 +94,16 @@ function showTime(): void {
 
 function showProblem(error: unknown): void {
   const reason = error instanceof ChannelError ? (error.reason ?? error.status) : String(error);
-  problem.textContent = reason === "too low" ? "Another bid was faster." : `That did not work: ${reason}.`;
+  if (reason === "outdated page") offerReload();
+  else if (reason === "too low") problem.textContent = "Another bid was faster.";
+  else problem.textContent = `That did not work: ${reason}.`;
+}
+
+function offerReload(): void {
+  const button = make("button", "Reload");
+  button.addEventListener("click", () => location.reload());
+  problem.replaceChildren("This page is out of date. ", button);
+  bidButton.disabled = true;
 }
 
 bidButton.addEventListener("click", () => {
@@ -115,6 +125,7 @@ auction.onStatus(showConnection);
 auction.onStatus(() => {
   // An operator has erased the lot.
   if (auction.hasEnded) auction.rejoin().catch(showProblem);
+  if (auction.error?.reason === "outdated page") offerReload();
 });
 auction.onState(showLot);
 setInterval(showTime, 100);

@@ -39,5 +39,16 @@ export function showConnection(channelStatus: ChannelStatus, node: string | unde
 
 export function showProblem(error: unknown): void {
   const reason = error instanceof ChannelError ? (error.reason ?? error.status) : String(error);
-  find("problem").textContent = explanations[reason] ?? `That did not work: ${reason}.`;
+  if (reason === "outdated page") offerReload();
+  else find("problem").textContent = explanations[reason] ?? `That did not work: ${reason}.`;
+}
+
+function offerReload(): void {
+  const button = make("button", "Reload");
+  button.className = "secondary";
+  button.addEventListener("click", () => location.reload());
+  find("problem").replaceChildren("This page is out of date. ", button);
+
+  find("lobby").hidden = true;
+  find("table").hidden = true;
 }

@@ -4,7 +4,10 @@ import { find, make } from "./dom.js";
 export function enterLobby(): void {
   const lobby = client.channel("lobby");
 
-  lobby.onStatus(() => showConnection(lobby.status, lobby.reply?.node));
+  lobby.onStatus(() => {
+    showConnection(lobby.status, lobby.reply?.node);
+    if (lobby.error?.reason === "outdated page") showProblem(lobby.error);
+  });
   lobby.onState(({ tables, results }) => {
     const tableRows = tables.map(({ code, host }) => {
       const link = make("a", `Join ${code}`);

@@ -16,8 +16,18 @@ export function showPoll({ client }: Connection): void {
       await poll.push("vote", { choice });
     } catch {
       status.textContent = `Your vote for ${choice} was not confirmed.`;
+      offerReloadIfOutdated();
     }
   }
+
+  function offerReloadIfOutdated(): void {
+    if (poll.error?.reason !== "outdated page") return;
+
+    const button = make("button", { type: "button" }, "Reload");
+    button.addEventListener("click", () => location.reload());
+    status.replaceChildren("This page is out of date. ", button);
+  }
+  poll.onStatus(offerReloadIfOutdated);
 
   for (const choice of choices) {
     const count = make("strong");
