@@ -326,6 +326,7 @@ describe("a page after a migration", () => {
     await world.goOnline();
 
     await expect(settled(board.rejoin())).rejects.toMatchObject({ reason: "outdated page" });
+    await expect(board.push("add", { id: 1 })).rejects.toMatchObject({ reason: "outdated page" });
     const other = tab.open({}, "room:2").board;
     await world.pass(500);
     expect([other.error?.reason, other.state]).toEqual(["outdated page", undefined]);
