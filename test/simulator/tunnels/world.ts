@@ -20,11 +20,13 @@ export interface AppOptions {
   readonly limits?: object;
 }
 
+type Assigns = { user: string; org: string };
+
 const item = z.object({ id: z.number(), text: z.string().optional() });
 
 /** A cookie is `<user> <organization>`. `add` refuses negative ids. */
 function createApp(world: World, { version = 1, oldestPageVersion, hasIdentity = true }: AppOptions) {
-  const board = channel<object, { user: string; org: string }>()
+  const board = channel<object, Assigns>()
     .state((): { items: number[]; by: Record<number, string> } => ({ items: [], by: {} }), {
       version,
       oldestPageVersion,
@@ -41,14 +43,16 @@ function createApp(world: World, { version = 1, oldestPageVersion, hasIdentity =
     .action("finish", (room) => room.end())
     .on("handle", item, (_ch, { id }) => void world.handled.push(id));
 
-  return socket({
-    connect({ info }) {
+  const users = {
+    connect({ info }: { info: { session?: unknown } }) {
       const [user, org = ""] = String(info.session ?? "").split(" ");
       return user ? { user, org } : refuse();
     },
-    user: ({ assigns }) => assigns.user,
-    ...(hasIdentity && { identity: ({ assigns }: { assigns: { org: string } }) => assigns.org }),
-  }).channel("room:*", board);
+    user: ({ assigns }: { assigns: Assigns }) => assigns.user,
+  };
+  const identity = ({ assigns }: { assigns: Assigns }) => assigns.org;
+
+  return (hasIdentity ? socket({ ...users, identity }) : socket(users)).channel("room:*", board);
 }
 
 export type App = ReturnType<typeof createApp>;

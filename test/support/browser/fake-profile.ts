@@ -46,19 +46,6 @@ export class Profile {
     return JSON.stringify(rows);
   }
 
-  /** Fills an empty profile. */
-  async load(version: number, tables: Record<string, { keyPath: string; index: string; rows: object[] }>) {
-    const request = this.#factory.open("simurgh", version);
-    request.onupgradeneeded = () => {
-      for (const [name, { keyPath, index, rows }] of Object.entries(tables)) {
-        const table = request.result.createObjectStore(name, { keyPath });
-        table.createIndex(index, index);
-        for (const row of rows) table.put(row);
-      }
-    };
-    (await resultOf(request)).close();
-  }
-
   /** IndexedDB needs turns of the event loop, in which no fake time may pass. */
   get isBusy(): boolean {
     return this.#running > 0;
