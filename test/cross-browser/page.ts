@@ -1,6 +1,7 @@
 /** Runs in the browser. The tests use its globals. */
-import { connect, otherPresences, setPresence } from "../../src/client.js";
+import { connect, indexedDb, otherPresences, setPresence } from "../../src/client.js";
 import { documentProvider } from "../../src/yjs-client.js";
+import { asksBeforeLeaving, heldLocks, watchUnloadListeners } from "./page-probes.js";
 
 /** Binds the page's text field to a document. Keys only append. */
 async function edit(url: string, options = {}): Promise<void> {
@@ -34,9 +35,13 @@ async function edit(url: string, options = {}): Promise<void> {
 
 Object.assign(globalThis, {
   connect,
+  indexedDb,
   otherPresences,
   setPresence,
   edit,
+  asksBeforeLeaving,
+  heldLocks,
+  watchUnloadListeners,
   // Not a fraction, because geckodriver can change its last digit.
   pageId: crypto.randomUUID(),
   wasRestored: false,

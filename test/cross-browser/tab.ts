@@ -7,6 +7,7 @@ export const eventually = <Value>(read: () => Value) => expect.poll(read, { time
 export class Tab {
   readonly #browser: WebDriver;
   readonly #handle: string;
+  #isClosed = false;
 
   private constructor(browser: WebDriver, handle: string) {
     this.#browser = browser;
@@ -20,12 +21,21 @@ export class Tab {
     const tab = new Tab(browser, await browser.getWindowHandle());
 
     onTestFinished(async () => {
-      await tab.#select();
-      await browser.close();
-      await browser.switchTo().window(previous);
+      await tab.close();
+
+      // The test may have closed the previous tab.
+      if ((await browser.getAllWindowHandles()).includes(previous)) await browser.switchTo().window(previous);
     });
     await browser.get(url);
     return tab;
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+
+    await this.#select();
+    await this.#browser.close();
   }
 
   /** Evaluates an expression in the page, and awaits its value. */

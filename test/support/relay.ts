@@ -9,6 +9,7 @@ export class Relay {
   /** Where new connections go, as `host:port` or the path of a Unix socket. */
   target: string;
   #silent = false;
+  #dropsAnswers = false;
   #stallText: string | undefined = undefined;
   #stalled: (() => void)[] | undefined = undefined;
   #answersLeft = Number.POSITIVE_INFINITY;
@@ -55,6 +56,11 @@ export class Relay {
     this.#silent = true;
   }
 
+  /** Drops the target's data, even what is delayed. Requests still arrive. */
+  dropAnswers(): void {
+    this.#dropsAnswers = true;
+  }
+
   /** Becomes silent when the target answers again after this many answers. An answer is what one read of the socket gives. */
   silenceAfterAnswers(count: number): void {
     this.#answersLeft = count;
@@ -77,6 +83,7 @@ export class Relay {
   /** Works again for new connections. Resets the old ones. */
   heal(): void {
     this.#silent = false;
+    this.#dropsAnswers = false;
     this.#answersLeft = Number.POSITIVE_INFINITY;
     this.cut();
   }
@@ -106,7 +113,7 @@ export class Relay {
   #answerLater(near: net.Socket, bytes: Buffer, roundTrip: number): void {
     setTimeout(() => {
       this.roundTrips = Math.max(this.roundTrips, roundTrip);
-      near.write(bytes);
+      if (!this.#dropsAnswers) near.write(bytes);
     }, this.delayMs);
   }
 
@@ -126,7 +133,7 @@ export class Relay {
           this.#stalled = [];
         }
 
-        if (this.#silent) this.droppedBytes += bytes.length;
+        if (this.#silent || (from === far && this.#dropsAnswers)) this.droppedBytes += bytes.length;
         else if (this.#stalled !== undefined) this.#stalled.push(() => to.write(bytes));
         else if (from === far && this.delayMs > 0) this.#answerLater(near, bytes, roundTrip);
         else to.write(bytes);
