@@ -48,7 +48,11 @@ export class OptimisticChanges {
   #newest: { readonly id: string; readonly before: Json } | undefined;
 
   get isBacklog(): boolean {
-    return this.size > backlogFrom && this.#changes.values().next().value?.push.waitsLong === true;
+    return this.size > backlogFrom && this.#waitsLong;
+  }
+
+  get #waitsLong(): boolean {
+    return this.#changes.values().next().value?.push.waitsLong === true;
   }
 
   get size(): number {
@@ -141,7 +145,7 @@ export class OptimisticChanges {
   rebase(latest: Json): Json {
     let state = this.follow(latest);
     // Freezing each step would take most of a backlog's time.
-    const freezes = !this.isBacklog;
+    const freezes = !this.#waitsLong;
     for (const change of this.#changes.values()) {
       this.#newest = { id: change.push.id, before: state };
       state = this.#apply(state, change, freezes);

@@ -58,7 +58,7 @@ export class Journal {
   readonly #dropped: string[] = [];
   readonly #confirmed: string[] = [];
   readonly #reports: Report[] = [];
-  /** The ids of the settled actions that the database may still have. */
+  /** The ids of the actions that were sent and have settled, but that the database may still have. */
   readonly #lingering = new Set<string>();
   #state: "written" | "changed" | "due" | "erased" = "written";
   #isWriting = false;
@@ -148,7 +148,7 @@ export class Journal {
   #settle(row: Row): void {
     this.#added.delete(row);
     this.#marked.delete(row);
-    this.#lingering.add(row.action.id);
+    if (row.action.sent !== undefined) this.#lingering.add(row.action.id);
   }
 
   #writeSoon(): void {
