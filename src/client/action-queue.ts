@@ -104,7 +104,7 @@ export class ActionQueue implements PushQueue {
       ...earlier,
       this.#topic.keeper?.oldestLingering(own.queue) ?? own.number,
     );
-    const sentAt = isOld(push, nowMs) ? push.sentAt : undefined;
+    const sentAt = push.sentAt && isOld(push.sentAt.atMs, nowMs) ? push.sentAt : undefined;
 
     return { pageVersion, place: { ...own, after: Math.max(0, ...earlier), from, sentAt } };
   }
@@ -116,7 +116,7 @@ export class ActionQueue implements PushQueue {
       push.sentAt = undefined;
       this.#underWay.delete(push);
     } else {
-      push.sentAt ??= this.point;
+      push.sentAt ??= this.point && { ...this.point, atMs: Date.now() };
       this.#underWay.set(push, place);
     }
   }

@@ -1,12 +1,9 @@
 import { isList } from "../rooms/state/changes.js";
 import type { Json } from "../shared/json.js";
-import type { Push } from "./push.js";
+import type { Push, Updater } from "./push.js";
 
 /** Above this many changes that can wait for long, applying them all can take longer than a frame. */
 const backlogFrom = 100;
-
-/** The option `optimistic` of a push. In JavaScript, it may return nothing. */
-export type Updater = (state: Json, push: Push) => Json | undefined;
 
 /** The option `optimistic` of a channel. */
 export type Updaters = Readonly<

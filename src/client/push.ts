@@ -1,6 +1,7 @@
 /** A push without a reply, and the parts of its topic that it needs. */
 
 import type { RefNote, RoomPoint } from "../channels/protocol/push-ref.js";
+import type { Json } from "../shared/json.js";
 import type { Owner } from "./owner.js";
 import type { PushReply } from "./push-reply.js";
 import type { Cancel } from "./timer.js";
@@ -23,6 +24,15 @@ export interface PushTopic {
   countPending?(change: number): void;
 }
 
+export interface Settlement extends ServerReply {
+  readonly mayHaveRun: boolean;
+}
+
+/** When an action was first sent, and what its client knew of the room. */
+export interface Transmission extends RoomPoint {
+  readonly atMs: number;
+}
+
 export type Standing = "queued" | "sent" | "held";
 
 /** See `ActionQueue`. */
@@ -42,15 +52,19 @@ export interface PushKeeper {
   added(push: Push): void;
   /** Whether a push can be sent now, or why it never can. After `false`, the keeper flushes the pushes when that changes. */
   admit(push: Push): boolean | ServerReply;
-  /** Returns the reply that the caller gets. */
-  settled(push: Push, reply: ServerReply, mayHaveRun: boolean): ServerReply;
+  /** Returns what the caller gets. `isFromRoom`: the room has given the reply, which holds for every transmission by any tab. */
+  settled(push: Push, settlement: Settlement, isFromRoom: boolean): Settlement;
   dropped(push: Push): void;
   /** The lowest number of a queue's settled pushes that the next page would still send. */
   oldestLingering(queue: string): number | undefined;
 }
 
+/** The option `optimistic` of a push. In JavaScript, it may return nothing. */
+export type Updater = (state: Json, push: Push) => Json | undefined;
+
 /** Follows an optimistic push. */
 export interface PushObserver {
+  readonly update: Updater;
   added(push: Push): void;
   /** Before the promise of the push settles. MUST NOT call the application, because the queues may be in the middle of a change. */
   settled(push: Push, isOk: boolean): void;
@@ -78,7 +92,7 @@ export interface Push {
   /** Whether it may have been handled before. */
   isLate: boolean;
   /** Set while all its transmissions were in its topic's queue. */
-  sentAt?: RoomPoint | undefined;
+  sentAt?: Transmission | undefined;
   /** Whether its topic's keeper answers for its identity. */
   isKept?: boolean;
   /** The version of the state that an earlier page has made it for. */
@@ -98,6 +112,6 @@ export interface Push {
 }
 
 /** Whether the server's log may have dropped the reply to a push. After the clock was set back, nothing tells. */
-export function isOld({ transmissions, sinceMs }: Push, nowMs: number): boolean {
-  return transmissions > 0 && Math.abs(nowMs - sinceMs) > retryWindowMs;
+export function isOld(sentAtMs: number, nowMs: number): boolean {
+  return Math.abs(nowMs - sentAtMs) > retryWindowMs;
 }

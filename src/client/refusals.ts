@@ -62,3 +62,9 @@ export function isAnswerOfRoom(reply: ServerReply): boolean {
   const isFromNode = ["unauthorized", "room_ended", "unmatched_topic"].includes(reply.code ?? "");
   return !isFromNode && !mayPassInQueue(reply);
 }
+
+/** Whether a reply says if its attempt has taken effect. */
+export function tellsOutcome(reply: ServerReply): boolean {
+  const inDoubt = ["outcome_unknown", "reply_lost", "possibly_handled", "channel_crashed"];
+  return !isOutage(reply) && !inDoubt.includes(reply.code ?? "");
+}

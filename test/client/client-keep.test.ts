@@ -86,6 +86,21 @@ describe("a channel with keep", () => {
     expect((await world.stored()).items).toEqual([1, 2, 3]);
   });
 
+  it("stays on through calls of renewToken() while it's offline", async () => {
+    const { world, tab, add, shown, reload } = await workOffline();
+    for (const id of [5, 6]) {
+      void tab.client.renewToken();
+      await world.pass(6_000);
+      void add(id);
+      await world.pass(100);
+    }
+    expect(shown()).toEqual([1, 2, 3, -4, 5, 6]);
+
+    await reload();
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([1, 2, 3, 5, 6]);
+  });
+
   it("sends the changes of a board that the page has left, and reports their refusals at the next visit", async () => {
     const { world, tab, board } = await workOffline();
     board.leave();
@@ -127,6 +142,105 @@ describe("a channel with keep", () => {
     await world.pass(100);
 
     expect((await reload()).board.pendingCount).toBe(3);
+  });
+});
+
+describe("two tabs", () => {
+  /** Two offline tabs have taken over the items of a closed one. */
+  async function takeOver(ids: readonly number[], app?: AppOptions) {
+    const world = createWorld();
+    await world.startNode(app);
+    const closed = world.openTab();
+    const { add } = closed.open();
+    await world.pass(1_500);
+
+    world.goOffline();
+    for (const id of ids) void add(id);
+    await world.pass(100);
+    closed.close();
+
+    const [first, second] = [world.openTab(), world.openTab()];
+    const { board } = first.open();
+    second.open();
+    await world.pass(100);
+
+    first.network.drop(0);
+    for (let waitedMs = 0; waitedMs < 20_000 && board.status !== "joined"; waitedMs++) await world.pass(1);
+    return { world, first, second };
+  }
+
+  it("run nothing twice that one was about to send and the other has sent, even if the room forgets it", async () => {
+    const ids = Array.from({ length: 30 }, (_, index) => index + 1);
+    const { world, first, second } = await takeOver(ids, {
+      limits: { messagesPerS: 10, messagesBurstMax: 10 },
+    });
+    await world.pass(300);
+    first.network.drop(Number.POSITIVE_INFINITY);
+    second.network.drop(0);
+    await world.pass(20_000);
+
+    await world.waitLong();
+    await world.changeRecord(({ queues: _, ...record }) => record);
+    await world.goOnline();
+    expect([(await world.stored()).items, first.refusals, second.refusals]).toEqual([ids, [], []]);
+  });
+
+  it("say that an action may have run if the other has sent it", async () => {
+    const { world, first, second } = await takeOver([1]);
+    first.network.silence("replies", Number.POSITIVE_INFINITY);
+    await world.pass(1_000);
+    first.close();
+
+    await world.restart({ version: 2 });
+    await world.goOnline();
+    expect([(await world.stored()).items, reasons(second)]).toEqual([[1], [[1, "outdated page", true]]]);
+  });
+
+  it("say so of their own actions too, if they have no Web Locks", async () => {
+    const world = createWorld();
+    world.profile.hasLocks = false;
+    await world.startNode();
+    const tab = world.openTab();
+    const { add } = tab.open();
+    await world.pass(1_500);
+
+    tab.network.drop(Number.POSITIVE_INFINITY);
+    void add(1);
+    await world.pass(100);
+    world.openTab().open();
+    await world.pass(2_000);
+
+    world.refusesJoins = true;
+    await world.goOnline();
+    expect([(await world.stored()).items, reasons(tab)]).toEqual([[1], [[1, "not invited", true]]]);
+  });
+
+  it("don't show a change twice whose reply one has lost, and whose state the other has kept", async () => {
+    const { world, first, second } = await takeOver([]);
+    const { add } = first.open();
+    await world.goOnline();
+    first.network.silence("replies", Number.POSITIVE_INFINITY);
+    void add(1);
+    await world.pass(1_500);
+
+    world.goOffline();
+    for (const tab of [first, second]) tab.close();
+    const { shown } = world.openTab().open();
+    await world.pass(200);
+    expect(shown()).toEqual([1]);
+  });
+
+  it("store no state again after a sign-out in one of them", async () => {
+    const { world, first, second } = await takeOver([1]);
+    await world.goOnline();
+    world.cookie = undefined;
+    first.user = second.user = null;
+    void first.client.renewToken();
+    await world.pass(1_000);
+
+    void world.cluster.live[0]?.endpoint.room("room:1").call("add", { id: 2 });
+    await world.pass(2_000);
+    expect(await world.profile.dump("states")).toBe("[]");
   });
 });
 

@@ -18,27 +18,6 @@ async function start(options: object = forEver) {
   return { world, node, tab, ...open };
 }
 
-/** Changes the stored record of the board, and restarts the node. */
-async function changeRecord(world: World, change: (record: Record<string, unknown>) => object) {
-  for (const node of world.cluster.live) await world.stopNode(node);
-
-  const store = await world.cluster.open();
-  const record = JSON.parse((await store.read("room:1")).record ?? "");
-  const { tag, version } = record;
-  const text = JSON.stringify(change(record));
-  await store.write({
-    room: "room:1",
-    expectedTag: tag,
-    tag,
-    version,
-    record: text,
-    entry: "{}",
-    dueAtMs: undefined,
-  });
-  await store.eraseLog?.("room:1", Number.MAX_SAFE_INTEGER);
-  await world.startNode();
-}
-
 /** Other clients push until the first one's receipt has left the record. */
 async function crowd(world: World, clients: number) {
   const { offlineUntilMs } = world;
@@ -121,9 +100,9 @@ describe("an action with a long timeout", () => {
 
   const forgettings: Record<string, (world: World) => Promise<unknown>> = {
     "the store was restored": async (world) => {
-      await changeRecord(world, (record) => ({ ...record, queues: { since: 0 }, storeEpoch: "before" }));
+      await world.changeRecord((record) => ({ ...record, queues: { since: 0 }, storeEpoch: "before" }));
     },
-    "a writer has dropped the receipts": (world) => changeRecord(world, ({ queues: _, ...record }) => record),
+    "a writer has dropped the receipts": (world) => world.changeRecord(({ queues: _, ...record }) => record),
     "the archive is lost": async (world) => {
       await crowd(world, 40);
       await world.waitLong();

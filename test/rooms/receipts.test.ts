@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { noteOf, pushIdOf, refOf } from "../../src/channels/protocol/push-ref.js";
+import { channel } from "../../src/index.js";
 import { fitted, jsonBytesOf } from "../../src/rooms/queues/receipts.js";
+import { useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const receiptsOf = (count: number, outcomes: number) =>
   Array.from({ length: count }, (_, index) => ({
@@ -40,6 +42,24 @@ describe("receipts that don't fit", () => {
     expect(fitted({ since: 0, receipts: receiptsOf(10_000, 20) }, 500_000).receipts.length).toBeGreaterThan(
       2_500,
     );
+  });
+});
+
+describe("a failure that a waiting action outlasts", () => {
+  const cluster = useRoomCluster();
+
+  it("is not repeated to a retry, which may reach a node without queues", async () => {
+    const counter = channel()
+      .state(() => ({ count: 0 }))
+      .join()
+      .action("add", ({ state }) => ({ count: ++state.count }));
+    const client = await (await cluster().start(counter)).connect("room:1");
+    client.session.onText(JSON.stringify([null, "hello", "phoenix", "heartbeat", { client: "page" }]));
+    await client.ask("phx_join");
+
+    expect((await client.ask("add", {}, "#1,1,1:once:page-2")).response.reason).toBe("out of order");
+    expect((await client.ask("add", {}, "late:page-2")).response).toEqual({ count: 1 });
+    expect((await client.ask("add", {}, "#1,0,2:late:page-2")).response).toEqual({ count: 1 });
   });
 });
 

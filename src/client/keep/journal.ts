@@ -1,8 +1,9 @@
 import { queueAndNumberOf } from "../../channels/protocol/push-ref.js";
 import { QUEUE_WINDOW } from "../../channels/protocol/room.js";
+import type { Transmission } from "../push.js";
 import { after, type Cancel } from "../timer.js";
 import { type Database, resultOf, type Tables } from "./database.js";
-import type { Failure, KeptAction, KeptState, Transmission } from "./records.js";
+import type { Failure, KeptAction, KeptState } from "./records.js";
 
 /** Milliseconds until a new state is written. It can be large, and change many times a second. */
 const checkpointMs = 500;
@@ -21,19 +22,26 @@ export interface Row {
 
 /** An action that has failed. */
 export interface Report {
-  readonly action: KeptAction;
   readonly failure: Failure;
+  /** Whether the room has decided it. Otherwise, another tab's transmission may have run. */
+  readonly isFromRoom: boolean;
   /** Whether this page has made it. */
   readonly isOwn: boolean;
   /** Tells the application, unless that has happened. Returns false if a later page must be told. */
-  tell(): boolean;
+  tell(failure: Failure): boolean;
+}
+
+export interface Written {
+  readonly stored: ReadonlySet<Row>;
+  /** Another tab has finished these. */
+  readonly gone: ReadonlySet<Row>;
+  readonly sentElsewhere: ReadonlySet<Row>;
 }
 
 export interface JournalOwner {
   /** Undefined if there is no state to keep. */
   currentState(): KeptState | undefined;
-  /** `gone`: another tab has finished these actions. `sentElsewhere`: it has sent those. */
-  written(outcome: { stored: readonly Row[]; gone: readonly Row[]; sentElsewhere: readonly Row[] }): void;
+  written(outcome: Written): void;
   failed(cause: unknown): void;
 }
 
@@ -41,7 +49,7 @@ interface Batch {
   readonly added: readonly Row[];
   readonly marked: readonly (readonly [row: Row, sent: Transmission])[];
   readonly removed: readonly string[];
-  readonly reports: readonly Report[];
+  readonly reports: readonly (Report & Pick<Row, "action">)[];
   readonly state: KeptState | "erased" | undefined;
 }
 
@@ -57,7 +65,7 @@ export class Journal {
   readonly #marked = new Map<Row, Transmission>();
   readonly #dropped: string[] = [];
   readonly #confirmed: string[] = [];
-  readonly #reports: Report[] = [];
+  readonly #reports: (Report & Pick<Row, "action">)[] = [];
   /** The ids of the actions that were sent and have settled, but that the database may still have. */
   readonly #lingering = new Set<string>();
   #state: "written" | "changed" | "due" | "erased" = "written";
@@ -117,12 +125,12 @@ export class Journal {
 
   report(row: Row, report: Report): void {
     this.#settle(row);
-    this.#reports.push(report);
+    this.#reports.push({ ...report, action: row.action });
     this.#writeSoon();
   }
 
   stateChanged(): void {
-    if (this.#state !== "due") this.#state = "changed";
+    if (this.#state === "written") this.#state = "changed";
     this.#cancelCheckpoint ??= after(this.#hasFailed ? retryMs : checkpointMs, () => this.checkpoint());
   }
 
@@ -189,7 +197,7 @@ export class Journal {
   }
 
   /** Never rejects. */
-  async #write(batch: Batch): Promise<Parameters<JournalOwner["written"]>[0]> {
+  async #write(batch: Batch): Promise<Written> {
     let found: readonly (KeptAction | undefined)[] | undefined;
 
     try {
@@ -206,18 +214,18 @@ export class Journal {
       if (found !== undefined) this.#added.delete(row);
     }
 
-    const gone: Row[] = [];
-    const sentElsewhere: Row[] = [];
+    const gone = new Set<Row>();
+    const sentElsewhere = new Set<Row>();
     for (const [index, [row, sent]] of batch.marked.entries()) {
       const earlier = found?.[index];
       this.#marked.delete(row);
       row.isMarked = true;
       row.action = { ...row.action, sent: earlier?.sent ?? sent, epoch: row.action.epoch ?? sent.epoch };
 
-      if (found !== undefined && (earlier === undefined || earlier.failure)) gone.push(row);
-      else if (earlier?.sent) sentElsewhere.push(row);
+      if (found !== undefined && (earlier === undefined || earlier.failure)) gone.add(row);
+      else if (earlier?.sent) sentElsewhere.add(row);
     }
-    return { stored: found === undefined ? [] : batch.added, gone, sentElsewhere };
+    return { stored: new Set(found === undefined ? [] : batch.added), gone, sentElsewhere };
   }
 
   /** A full disk may still take what only removes. The actions go on without the database, which gets them later if it can. */
@@ -235,7 +243,8 @@ export class Journal {
 
     // The owner knows of the failure.
     await this.#database.transact((tables) => this.#apply(tables, rest)).catch(() => {});
-    for (const report of reports) report.tell();
+    for (const { tell, failure, isFromRoom } of reports)
+      tell({ ...failure, mayHaveRun: failure.mayHaveRun || !isFromRoom });
   }
 
   /** Returns what the database had for each marked action. */
@@ -252,12 +261,15 @@ export class Journal {
     });
 
     // Of several tabs that have sent an action, only one reports it.
-    const reporting = batch.reports.map(async ({ action, failure, tell, isOwn }) => {
+    const reporting = batch.reports.map(async ({ action, failure, tell, isOwn, isFromRoom }) => {
       const found = await resultOf(actions.get(action.id));
       if (found === undefined && !isOwn) return;
 
-      if (tell()) actions.delete(action.id);
-      else actions.put({ ...action, failure });
+      const mayBeSentElsewhere = !isOwn && !isFromRoom && found?.sent !== undefined;
+      const known = found?.failure ?? (mayBeSentElsewhere ? { ...failure, mayHaveRun: true } : failure);
+
+      if (tell(known)) actions.delete(action.id);
+      else actions.put({ ...action, failure: known });
     });
 
     const storing = typeof batch.state === "object" && putState(states, batch.state);

@@ -1,14 +1,10 @@
-import { queueAndNumberOf } from "../../channels/protocol/push-ref.js";
 import { OTHER_USER } from "../../channels/protocol/refused-connect.js";
 import { OPTIMISTIC_SUFFIX, QUEUE_WINDOW } from "../../channels/protocol/room.js";
-import { textHash } from "../../shared/text-hash.js";
 import { stayFor } from "../bindings/last-pushes.js";
-import { ChannelError } from "../errors.js";
 import type { Handle } from "../handle.js";
 import { isSameIdentity } from "../hello.js";
-import { safely } from "../listeners.js";
-import { type Updater, updaterOf } from "../optimistic.js";
-import type { Push } from "../push.js";
+import { updaterOf } from "../optimistic.js";
+import type { Push, Settlement, Updater } from "../push.js";
 import { PushReply } from "../push-reply.js";
 import { isOverChannelLimit } from "../refusals.js";
 import type { Subscriber } from "../subscriber.js";
@@ -16,14 +12,17 @@ import type { Cancel } from "../timer.js";
 import type { Topic, TopicKeeper } from "../topic.js";
 import type { ServerReply } from "../wire.js";
 import { resultOf } from "./database.js";
-import { Journal, type JournalOwner, type Row } from "./journal.js";
+import { Journal, type JournalOwner, type Report, type Row, type Written } from "./journal.js";
 import type { KeptUser } from "./kept-user.js";
-import type { Failure, KeptAction, KeptIdentity, KeptState } from "./records.js";
+import { KeptView } from "./kept-view.js";
+import { type Failure, hashOfParams, type KeptAction, type KeptState } from "./records.js";
+import { Reporter } from "./reporter.js";
+import { lockOf, Takeover } from "./takeover.js";
 
 const closed = (reason: string): ServerReply => ({ status: "closed", response: { reason } });
 
 /** What the caller of a push gets if its topic closes, and a later page or join will send it. */
-const keptForLater = closed("kept for later");
+const keptForLater: Failure = { ...closed("kept for later"), mayHaveRun: true };
 const outcomeUnknown: ServerReply = { status: "timeout", response: { reason: "outcome unknown" } };
 
 interface Entry {
@@ -33,28 +32,23 @@ interface Entry {
   row: Row | undefined;
 }
 
-/** Keeps one user's state and actions of a topic, and brings back those of earlier pages. */
+/** Follows one user's pushes in a topic: it stores them, brings back those of earlier pages, and says when each may be sent. */
 export class KeptTopic implements TopicKeeper, JournalOwner {
   isLoading = true;
-  /** The handles with the option `keep`. The first one gets the reports. */
-  readonly handles: Set<Handle>;
+  readonly reporter = new Reporter();
   readonly #user: KeptUser;
   readonly #topic: Topic;
   readonly #scope: string;
   readonly #journal: Journal;
   /** In the order of the calls. */
   readonly #entries = new Map<Push, Entry>();
-  /** The ids of the actions that were read from the database. */
-  readonly #restored = new Set<string>();
-  /** The locks of open tabs whose actions would be taken over. */
-  readonly #awaited = new Set<string>();
-  readonly #closing = new AbortController();
-  /** The state of an earlier page, until the server sends one. */
-  #kept: KeptState | undefined;
+  readonly #view: KeptView;
+  readonly #takeover: Takeover;
   /** Set when the topic closes. */
   #last: { readonly state: KeptState | undefined } | undefined;
   /** The latest handle with updaters. They still apply after it has left. */
   #optimist: Handle | undefined;
+  #isSuspended = false;
   #reads = 0;
   #release: Cancel | undefined;
 
@@ -63,26 +57,22 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     this.#topic = topic;
     this.#scope = user.scopeOf(topic.name);
     this.#journal = new Journal(user.database, this.#scope, this);
-    this.handles = new Set();
+    this.#view = new KeptView(topic, this.#scope);
+    this.#takeover = new Takeover(user.tabs, user.socket.name, () => void this.#read());
 
     for (const handle of handles) this.attach(handle);
     void this.#read();
   }
 
   attach(handle: Handle): void {
-    const isFirstToTell = this.#listener === undefined;
-    this.handles.add(handle);
+    const isFirstToTell = this.reporter.listener === undefined;
+    this.reporter.handles.add(handle);
     if (handle.options.optimistic) this.#optimist = handle;
     if (this.isLoading || !isFirstToTell) return;
 
     // The topic was only joined for its actions, and may have failures to report.
     this.#topic.room.refresh();
     void this.#read();
-  }
-
-  /** Undefined if no page shows the topic, which is then only joined for its actions. */
-  get #listener(): Handle["options"]["onRefused"] {
-    return [...this.handles].find(({ options }) => options.onRefused)?.options.onRefused;
   }
 
   // What the topic asks.
@@ -104,18 +94,19 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 
     const objection = this.#objectionTo(row.action);
     if (objection !== undefined) return objection;
-    if (row.isMarked) return true;
 
     const sent = { ...point, atMs: Date.now() };
-    if (row.stage === "new") {
-      row.action = { ...row.action, sent, epoch: row.action.epoch ?? point.epoch };
-      row.isMarked = true;
-      return true;
+    if (!row.isMarked && row.stage !== "new") {
+      // The next page must know which actions may have run.
+      for (const next of this.#unmarkedFrom(push)) this.#journal.mark(next, sent);
+      return false;
     }
 
-    // The next page must know which actions may have run.
-    for (const next of this.#unmarkedFrom(push)) this.#journal.mark(next, sent);
-    return false;
+    row.isMarked = true;
+    row.action = { ...row.action, sent: row.action.sent ?? sent, epoch: row.action.epoch ?? point.epoch };
+    // Since the mark, any tab may have sent the action.
+    push.sentAt ??= row.action.sent;
+    return true;
   }
 
   #unmarkedFrom(first: Push): Row[] {
@@ -138,29 +129,41 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     return terms.actions.includes(event) ? undefined : closed("unmatched event");
   }
 
-  settled(push: Push, reply: ServerReply, mayHaveRun: boolean): ServerReply {
+  settled(push: Push, settlement: Settlement, isFromRoom: boolean): Settlement {
     const entry = this.#entries.get(push);
-    if (entry === undefined) return reply;
+    if (entry === undefined) return settlement;
     this.#entries.delete(push);
 
     const { row, isOwn } = entry;
-    const { reason, status } = Object(reply.response);
-    const isRefusal = this.#topic.error !== undefined && reason !== OTHER_USER && !isOverChannelLimit(reply);
-    const isLeft = this.#last !== undefined && !isRefusal && !this.#topic.hasEnded;
-    const isStored = reply.status === "ok" || (reply.code === "reply_lost" && status === "ok");
-    const failure = { ...reply, mayHaveRun };
+    const { status, code, response } = settlement;
+    const isStored = status === "ok" || (code === "reply_lost" && Object(response).status === "ok");
 
-    if (row !== undefined && isStored) {
+    if (row === undefined) {
+      const tell = this.reporter.tellerOf(push, push.caller);
+      // The next user must not see the payload.
+      if (!isStored && this.#user.isCurrent) queueMicrotask(() => this.#isSuspended || tell(settlement));
+    } else if (isStored) {
       this.#journal.confirm(row);
-    } else if (row !== undefined && isLeft && this.#user.hasDatabase) {
+    } else if (this.#staysAfter(settlement)) {
       if (push.caller.promise) push.caller.promise.isHandled = true;
       return keptForLater;
-    } else if (row !== undefined) {
-      this.#report(row, failure, isOwn, push);
-    } else if (!isStored && reason !== OTHER_USER) {
-      queueMicrotask(this.#teller(push, failure, push));
+    } else {
+      // Without Web Locks, other tabs take over this page's actions too.
+      const mayBeShared = isOwn && !isFromRoom && row.stage !== "new" && !this.#user.tabs.hasLocks;
+      const failure = mayBeShared ? { ...settlement, mayHaveRun: true } : settlement;
+
+      this.#report(row, failure, { isOwn, isFromRoom }, push.caller);
+      return failure;
     }
-    return reply;
+    return settlement;
+  }
+
+  /** Whether an action that is rejected so waits for a later page or join: the topic has closed, but nobody has refused it. */
+  #staysAfter(reply: ServerReply): boolean {
+    if (this.#last === undefined || !this.#user.hasDatabase) return false;
+
+    const { error, hasEnded } = this.#topic;
+    return this.#isSuspended || (!hasEnded && (error === undefined || isOverChannelLimit(reply)));
   }
 
   dropped(push: Push): void {
@@ -185,15 +188,21 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   stateArrived(): void {
     if (this.#topic.room.isKept) return;
 
-    this.#kept = undefined;
+    this.#view.follow(this.#user.identity);
     this.#journal.stateChanged();
   }
 
+  /** A page that still expects the same user shows the state again, as it would after a reload. */
+  clearing(): void {
+    if (!this.#user.isRefused) this.#view.kept ??= this.#view.snapshot(this.#entries.keys());
+  }
+
   leaving(subscriber: Subscriber): void {
-    for (const handle of this.handles) if (handle === subscriber) this.handles.delete(handle);
+    const { handles } = this.reporter;
+    for (const handle of handles) if (handle === subscriber) handles.delete(handle);
 
     const kept = [...this.#entries].flatMap(([push, { row }]) => (row === undefined ? [] : [push]));
-    if (this.handles.size === 0) stayFor(this.#user.socket, this.#topic, kept);
+    if (handles.size === 0) stayFor(this.#user.socket, this.#topic, kept);
   }
 
   ending(): void {
@@ -211,13 +220,11 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   review(): void {
     const { user, pushes } = this.#user.socket;
     const { hello } = user.owner;
-    const { room } = this.#topic;
+    const { kept } = this.#view;
     if (!this.#user.isCurrent || this.#last !== undefined) return;
 
-    if (this.#kept !== undefined && hello !== undefined && !isSameIdentity(this.#kept.identity, hello))
-      this.eraseState();
-    // Again after a `renewToken()` has cleared it, because the page still expects the same user.
-    if (this.#kept !== undefined && !room.hasState) this.#showKept(this.#kept);
+    if (kept !== undefined && hello !== undefined && !isSameIdentity(kept.identity, hello)) this.eraseState();
+    if (this.#view.showIfMissing()) this.#showChanges([...this.#entries.keys()]);
 
     for (const [push, { row }] of [...this.#entries]) {
       if (row === undefined) this.#keep(push);
@@ -227,7 +234,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   }
 
   eraseState(): void {
-    this.#kept = undefined;
+    this.#view.forget();
     this.#journal.eraseState();
     if (!this.#topic.room.isKept || this.#last !== undefined) return;
 
@@ -239,7 +246,8 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   suspend(): void {
     const { pushes } = this.#user.socket;
 
-    this.handles.clear();
+    this.#isSuspended = true;
+    this.reporter.handles.clear();
     this.eraseState();
     this.#close(undefined);
     pushes.reject(
@@ -250,7 +258,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 
   #close(state: KeptState | undefined): void {
     this.#last = { state };
-    this.#closing.abort();
+    this.#takeover.close();
     this.#user.topicClosed(
       this,
       this.#journal.close().then(() => this.#release?.()),
@@ -262,46 +270,26 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   currentState(): KeptState | undefined {
     if (this.#last !== undefined) return this.#last.state;
 
-    const { room, queue, params } = this.#topic;
-    const { terms } = queue;
-    const { identity, socket } = this.#user;
-    const confirmed = room.isKept || params.mayChange ? undefined : room.changes.confirmed();
-    if (confirmed === undefined || !terms || !identity || !queue.point || socket.user.isHidden)
-      return undefined;
-
-    const included = [...this.#entries.keys()].filter(
-      ({ id, observer }) => observer && !room.changes.isPending(id),
+    // The user may have signed out in another tab.
+    if (!this.#user.isNamedNow) return undefined;
+    return (
+      this.#view.snapshot(this.#entries.keys()) ?? (this.#topic.room.isKept ? this.#view.kept : undefined)
     );
-    return {
-      ...queue.point,
-      scope: this.#scope,
-      atMs: Date.now(),
-      identity,
-      params: hashOf(params.acceptedKey),
-      version: terms.version,
-      oldest: terms.oldest,
-      route: terms.route,
-      actions: terms.actions,
-      state: JSON.stringify(confirmed),
-      included: included.map(({ id }) => id),
-    };
   }
 
-  written({ stored, gone, sentElsewhere }: Parameters<JournalOwner["written"]>[0]): void {
+  written({ stored, gone, sentElsewhere }: Written): void {
     const { pushes } = this.#user.socket;
-    const [isStored, isGone, isSentElsewhere] = [stored, gone, sentElsewhere].map((rows) => new Set(rows));
+    const entries = stored.size + gone.size + sentElsewhere.size > 0 ? [...this.#entries] : [];
 
-    for (const [push, { row }] of stored.length + gone.length + sentElsewhere.length > 0
-      ? [...this.#entries]
-      : []) {
+    for (const [push, { row, isOwn }] of entries) {
       if (row === undefined) continue;
 
-      if (isStored?.has(row)) pushes.saved(push);
-      if (isSentElsewhere?.has(row)) takeTransmission(push, row.action);
-      if (!isGone?.has(row)) continue;
+      if (stored.has(row)) pushes.saved(push);
+      if (sentElsewhere.has(row)) takeTransmission(push, row.action);
+      if (!gone.has(row)) continue;
 
       // Without Web Locks, that can happen to this page's own action. The room still has its reply.
-      if (this.#entries.get(push)?.isOwn) takeTransmission(push, row.action);
+      if (isOwn) takeTransmission(push, row.action);
       else if (this.#entries.delete(push)) pushes.settle(push, outcomeUnknown);
     }
 
@@ -326,12 +314,12 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     const { id, event, payload, owner, transmissions } = push;
 
     // What a page changes in a kept state is meant for that state's identity.
-    const identity: KeptIdentity | undefined =
-      this.#kept?.identity ?? (owner === socket.user.owner ? this.#user.identity : undefined);
-    const known = queue.terms ?? this.#kept;
-    const isAction = typeof payload === "string" && known?.actions.includes(event);
-    if (!this.#user.isCurrent) return;
-    if (!entry || !known || !isAction || !identity || transmissions > 0 || this.#last !== undefined) return;
+    const identity =
+      this.#view.kept?.identity ?? (owner === socket.user.owner ? this.#user.identity : undefined);
+    const { terms } = this.#view;
+    const isNew = transmissions === 0 && this.#user.isCurrent && this.#last === undefined;
+    if (!entry || !identity || !isNew || typeof payload !== "string" || !terms?.actions.includes(event))
+      return;
 
     push.isKept = true;
     push.calledAtMs = this.#user.nextTimeMs();
@@ -340,8 +328,8 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
       scope: this.#scope,
       atMs: push.calledAtMs,
       identity,
-      params: hashOf(push.paramsKey),
-      version: queue.pageVersion(known.route) ?? known.version,
+      params: hashOfParams(push.paramsKey),
+      version: queue.pageVersion(terms.route) ?? terms.version,
       event,
       payload,
       epoch: room.latest?.epoch,
@@ -352,36 +340,18 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     this.#journal.add(entry.row);
   }
 
-  #report(row: Row, failure: Failure, isOwn: boolean, push?: Push): void {
-    const tell = this.#teller(row.action, failure, push);
-    if (isOwn) queueMicrotask(tell);
+  #report(
+    row: Row,
+    failure: Failure,
+    source: Pick<Report, "isOwn" | "isFromRoom">,
+    caller?: Push["caller"],
+  ): void {
+    const tell = this.reporter.tellerOf(row.action, caller);
+    if (source.isOwn) queueMicrotask(() => tell(failure));
 
     // An outdated page can't push the action again, so the next one is told too.
-    const isFinal = Object(this.#topic.error).reason !== "outdated page";
-    this.#journal.report(row, { action: row.action, failure, isOwn, tell: () => tell() && isFinal });
-  }
-
-  /** The returned function calls `onRefused` once. It returns false if no handle has that option. */
-  #teller(
-    { event, payload }: Pick<Push, "event" | "payload">,
-    failure: Failure,
-    push: Push | undefined,
-  ): () => boolean {
-    const { status, response, code, mayHaveRun } = failure;
-    let isTold = false;
-
-    return () => {
-      const onRefused = this.#listener;
-      if (isTold || onRefused === undefined) return isTold;
-      isTold = true;
-
-      if (push?.caller.promise) push.caller.promise.isHandled = true;
-      const error = new ChannelError(`push ${event}`, status, response, code, undefined, mayHaveRun);
-      safely(() =>
-        onRefused({ event, payload: typeof payload === "string" ? JSON.parse(payload) : payload, error }),
-      );
-      return true;
-    };
+    const isFinal = this.#topic.error?.code !== "outdated_page";
+    this.#journal.report(row, { ...source, failure, tell: (known) => tell(known) && isFinal });
   }
 
   // Restoring.
@@ -421,86 +391,43 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 
   #restore(all: readonly KeptAction[], state: KeptState | undefined, inUse: ReadonlySet<string>): void {
     const { socket } = this.#user;
-    const { room, queue, params } = this.#topic;
-    if (state !== undefined && this.#mayShow(state)) this.#kept = state;
+    const { queue, params } = this.#topic;
+    const isShown = this.reporter.listener !== undefined && !this.#user.isRefused;
+    if (state !== undefined && isShown) this.#view.offer(state, socket.user.owner.hello);
 
+    // Those of a newer page wait for one.
+    const pageVersion = queue.pageVersion(this.#view.terms?.route) ?? Number.POSITIVE_INFINITY;
+    const readable = all.filter(({ version, failure }) => failure || version <= pageVersion);
     const pushes: Push[] = [];
-    for (const action of all.toSorted((a, b) => a.atMs - b.atMs)) {
-      if (!this.#takesOver(action, inUse)) continue;
 
+    for (const action of this.#takeover.choose(readable, inUse, this.isLoading)) {
       const row: Row = { action, stage: "stored", isMarked: false };
-      const hasOtherParams = action.params !== hashOf(params.keyOfPushes);
+      const hasOtherParams = action.params !== hashOfParams(params.keyOfPushes);
       const failure =
-        action.failure ?? (hasOtherParams && { ...closed("params changed"), mayHaveRun: !!action.sent });
+        action.failure ?? (hasOtherParams && { ...closed("params changed"), mayHaveRun: false });
 
-      if (!action.failure) this.#restored.add(action.id);
       this.#user.sawTime(action.atMs);
-      if (failure) this.#report(row, failure, false);
+      if (failure) this.#report(row, failure, { isOwn: false, isFromRoom: action.failure !== undefined });
       else pushes.push(this.#pushOf(row));
     }
 
     socket.pushes.restore(pushes);
     for (const push of pushes) socket.pushes.saved(push);
-    this.#showChanges(pushes);
 
-    if (state !== undefined && state === this.#kept) queue.see(state.route, state.version);
+    // Nothing is shown before the review has checked whose it is.
+    const hadState = this.#topic.room.hasState;
     this.review();
-    if (pushes.length > 0) room.refresh();
+    if (pushes.length > 0 && hadState === this.#topic.room.hasState)
+      this.#showChanges(pushes.filter((push) => this.#entries.has(push)));
   }
 
-  #mayShow({ params, version, oldest, route, identity }: KeptState): boolean {
-    const { room, queue } = this.#topic;
-    const { hello } = this.#user.socket.user.owner;
-
-    const pageVersion = queue.pageVersion(route) ?? version;
-    const isReadable = oldest <= pageVersion && pageVersion <= version;
-    const isForPage =
-      isReadable && params === hashOf(this.#topic.params.keyOfPushes) && this.#listener !== undefined;
-    const isForUser = !this.#user.isRefused && (hello === undefined || isSameIdentity(identity, hello));
-    return isForPage && isForUser && !room.hasState;
-  }
-
-  #showKept({ state, revision, epoch }: KeptState): void {
-    this.#topic.room.showKept({ state: JSON.parse(state), version: revision, epoch });
-    this.#showChanges([...this.#entries].flatMap(([push, { isOwn }]) => (isOwn ? [] : [push])));
-    this.#topic.room.refresh();
-  }
-
-  /** Shows the changes of earlier pages that the state lacks. The server's state may have those that were sent. */
   #showChanges(pushes: readonly Push[]): void {
-    const kept = this.#kept;
-    const { changes } = this.#topic.room;
+    const { room } = this.#topic;
+    const missing = pushes.filter((push) => !room.changes.has(push.id) && this.#view.lacks(push));
 
-    for (const push of pushes) {
-      const isLacking = kept ? !kept.included.includes(push.id) : push.transmissions === 0;
-      const isReadable = kept === undefined || (push.pageVersion ?? 0) >= kept.oldest;
-      if (push.observer && isLacking && isReadable && !changes.has(push.id))
-        changes.add(push, this.#updater(), undefined);
-    }
-    if (pushes.length > 0) changes.sortLike(this.#user.socket.pushes.all(this.#topic));
-  }
-
-  #takesOver(action: KeptAction, inUse: ReadonlySet<string>): boolean {
-    if (action.failure) return true;
-
-    const isOwn = queueAndNumberOf(action.id)?.queue === this.#user.socket.name;
-    const isForNewerPage =
-      action.version > (this.#topic.queue.pageVersion(this.#kept?.route) ?? action.version);
-    if (this.#restored.has(action.id) || isForNewerPage) return false;
-    // This client has made it before it left the topic.
-    if (isOwn) return this.isLoading;
-
-    const lock = lockOf(action);
-    if (!inUse.has(lock)) return true;
-
-    if (!this.#awaited.has(lock)) {
-      this.#awaited.add(lock);
-      this.#user.tabs.whenReleased(lock, this.#closing.signal, () => {
-        this.#awaited.delete(lock);
-        void this.#read();
-      });
-    }
-    return false;
+    for (const push of missing) if (push.observer) room.changes.add(push, push.observer.update, undefined);
+    if (missing.length > 0) room.changes.sortLike(this.#user.socket.pushes.all(this.#topic));
+    room.refresh();
   }
 
   #updater(): Updater {
@@ -532,16 +459,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 function takeTransmission(push: Push, { sent }: KeptAction): void {
   if (sent === undefined || push.transmissions > 0) return;
 
-  const { epoch, revision, atMs } = sent;
-  Object.assign(push, { transmissions: 1, isLate: true, sinceMs: atMs, sentAt: { epoch, revision } });
-}
-
-function lockOf({ id, scope }: KeptAction): string {
-  return `simurgh ${queueAndNumberOf(id)?.queue} ${scope}`;
-}
-
-export function hashOf(paramsKey: string | undefined): number {
-  return textHash(paramsKey ?? "");
+  Object.assign(push, { transmissions: 1, isLate: true, sinceMs: sent.atMs, sentAt: sent });
 }
 
 /** An epoch begins with the id of its room. */

@@ -4,8 +4,8 @@ import type { Keep } from "../options.js";
 import type { Socket } from "../socket.js";
 import type { Topic } from "../topic.js";
 import { type Database, resultOf } from "./database.js";
-import { hashOf, KeptTopic } from "./kept-topic.js";
-import type { KeptIdentity, Scope } from "./records.js";
+import { KeptTopic } from "./kept-topic.js";
+import { hashOfParams, type KeptIdentity, type Scope } from "./records.js";
 import type { Tabs } from "./tabs.js";
 
 /** What `indexedDb()` has made. */
@@ -61,7 +61,16 @@ export class KeptUser {
   }
 
   get #expected(): string {
-    return this.socket.user.owner.expected ?? String(this.socket.options.user?.() ?? "");
+    return this.socket.user.owner.expected ?? this.#named;
+  }
+
+  get #named(): string {
+    return String(this.socket.options.user?.() ?? "");
+  }
+
+  /** Whether the option `user` still returns this user. The client asks it only when it connects. */
+  get isNamedNow(): boolean {
+    return this.#named === this.#name;
   }
 
   /** False from a sign-in until this object has heard of it. */
@@ -76,9 +85,9 @@ export class KeptUser {
   /** Undefined until the server has named it, and if the next page couldn't tell whose the data is. */
   get identity(): KeptIdentity | undefined {
     const { hello } = this.socket.user.owner;
-    if (hello === undefined || !this.isCurrent) return undefined;
+    if (hello?.identity === undefined || !this.isCurrent) return undefined;
 
-    const { identity = [], claims_hash, assigns_hash, user_hash, identity_lasts } = hello;
+    const { identity, claims_hash, assigns_hash, user_hash, identity_lasts } = hello;
     if (claims_hash === "" || (identity_lasts && (!user_hash || this.#name !== "")))
       return {
         identity,
@@ -109,7 +118,7 @@ export class KeptUser {
     this.#topics.set(kept, topic);
   }
 
-  topicLoaded({ handles }: KeptTopic): void {
+  topicLoaded({ reporter: { handles } }: KeptTopic): void {
     // The topic stays joined until its actions have settled.
     for (const handle of [...handles]) if (this.#senders.delete(handle)) handle.leave();
   }
@@ -165,7 +174,11 @@ export class KeptUser {
   }
 
   #switchTo(name: string): void {
-    const topics = [...this.#topics].map(([kept, topic]) => ({ kept, topic, handles: [...kept.handles] }));
+    const topics = [...this.#topics].map(([kept, topic]) => ({
+      kept,
+      topic,
+      handles: [...kept.reporter.handles],
+    }));
     const previous = this.#name;
     this.#name = name;
 
@@ -204,7 +217,7 @@ export class KeptUser {
 
     const waiting = all.filter(({ failure }) => failure === undefined);
     const withParams = new Set(
-      waiting.filter(({ params }) => params !== hashOf(noParams)).map(({ scope }) => scope),
+      waiting.filter(({ params }) => params !== hashOfParams(noParams)).map(({ scope }) => scope),
     );
 
     for (const scope of new Set(waiting.map((action) => action.scope))) {

@@ -1,8 +1,10 @@
 /** What pages store in IndexedDB, in format 1: the version of the database. Every later release must open these. */
 
 import type { RoomPoint } from "../../channels/protocol/push-ref.js";
+import type { RoomTerms } from "../../channels/protocol/room.js";
+import { textHash } from "../../shared/text-hash.js";
 import type { Hello } from "../hello.js";
-import type { ServerReply } from "../wire.js";
+import type { Settlement, Transmission } from "../push.js";
 
 /** Whose data it is, and of which topic. */
 export type Scope = readonly [address: string, user: string, topic: string];
@@ -36,21 +38,15 @@ export interface KeptAction extends Kept {
   readonly failure?: Failure | undefined;
 }
 
-export interface Transmission extends RoomPoint {
-  readonly atMs: number;
-}
+export type Failure = Settlement;
 
-export interface Failure extends ServerReply {
-  readonly mayHaveRun: boolean;
-}
-
-export interface KeptState extends Kept, RoomPoint {
+export interface KeptState extends Kept, RoomPoint, RoomTerms {
   /** JSON text. */
   readonly state: string;
-  /** As in `RoomTerms`. */
-  readonly route: string;
-  readonly oldest: number;
-  readonly actions: readonly string[];
-  /** The kept actions whose changes the state has already. */
-  readonly included: readonly string[];
+  /** The pending actions of the tab that has stored it, if it doesn't have their changes. */
+  readonly lacking: readonly string[];
+}
+
+export function hashOfParams(paramsKey: string | undefined): number {
+  return textHash(paramsKey ?? "");
 }

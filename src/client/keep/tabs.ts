@@ -23,6 +23,10 @@ interface LockManager {
 export class Tabs {
   readonly #locks: LockManager | undefined = Object(Reflect.get(globalThis, "navigator")).locks;
 
+  get hasLocks(): boolean {
+    return this.#locks !== undefined;
+  }
+
   /** Shows other tabs that a queue is in use, until the returned function is called. */
   hold(name: string): Cancel {
     const controller = new AbortController();

@@ -3,7 +3,7 @@ import type { QueuePlace } from "../../channels/protocol/push-ref.js";
 import { QUEUE_WINDOW } from "../../channels/protocol/room.js";
 import { Reply } from "../../shared/result.js";
 import { fromStored, toStored } from "../commit/stored-reply.js";
-import { failures, mayPass } from "../failures.js";
+import { failures } from "../failures.js";
 import type { RoomRecord } from "../record.js";
 import type { Archive } from "./receipt-archive.js";
 import {
@@ -80,11 +80,11 @@ export class ReceiptChanges {
     return isCovered ? undefined : failures.outcomeUnknown;
   }
 
-  /** Notes the reply to an action, unless the room has handled it before or the client will retry it. */
+  /** Notes the reply to an action, unless the room has handled it before. */
   note(place: QueuePlace, reply: Reply): void {
     const { queue, number, from } = place;
     const { last = 0, outcomes: all = [] } = this.#find(place) ?? {};
-    if (number <= last || mayPass(reply)) return;
+    if (number <= last) return;
 
     const earlier = all.filter((outcome) => numberOf(outcome) >= from).slice(1 - OUTCOMES_MAX);
     const knownBytes = earlier.length === all.length ? this.#own.get(queue)?.bytes : undefined;

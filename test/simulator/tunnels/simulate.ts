@@ -32,6 +32,7 @@ export async function simulateTunnels(world: World, seed: number) {
   let pages: Page[] = [];
 
   profile.hasLocks = prng.chance(0.8);
+  const forgets = prng.chance(0.25);
   await world.startNode();
   await world.startNode();
 
@@ -96,6 +97,12 @@ export async function simulateTunnels(world: World, seed: number) {
     await world.startNode();
   }
 
+  async function forget(): Promise<void> {
+    await holiday();
+    await world.changeRecord(({ queues: _, ...record }) => record);
+    await world.startNode();
+  }
+
   const steps: Record<string, readonly [weight: number, run: () => unknown]> = {
     change: [20, () => change(prng.between(1, 3))],
     "many changes": [1, () => change(prng.between(100, 300))],
@@ -108,6 +115,8 @@ export async function simulateTunnels(world: World, seed: number) {
     "kill a node": [1, () => replaceNode(true)],
     deploy: [1, () => replaceNode(false)],
     "store outage": [1, failStore],
+    renew: [2, () => void prng.pick(pages)?.tab.client.renewToken()],
+    "a room loses its receipts": [forgets ? 1 : 0, forget],
     "a week passes": [0.5, holiday],
   };
   const weighted = Object.entries(steps).flatMap(([name, [weight, run]]) =>
@@ -138,7 +147,7 @@ export async function simulateTunnels(world: World, seed: number) {
 
   const refusals = everyTab.flatMap((tab) => tab.refusals);
   violations.push(
-    ...judge(changes, stored, refusals, profile.hasLocks),
+    ...judge(changes, stored, refusals, profile.hasLocks, forgets),
     ...everyTab.flatMap(({ errors }) => errors),
   );
 
@@ -155,12 +164,13 @@ export async function simulateTunnels(world: World, seed: number) {
   return { violations: violations.slice(0, 10), trace };
 }
 
-/** No fault of this simulation excuses an unknown outcome. */
+/** Only lost receipts excuse an unknown outcome. */
 function judge(
   changes: readonly Change[],
   stored: readonly number[][],
   refusals: readonly Refusal[],
   hasLocks: boolean,
+  forgets: boolean,
 ): string[] {
   const violations: string[] = [];
   const lastPlaces = TOPICS.map(() => new Map<Tab, number>());
@@ -176,6 +186,9 @@ function judge(
     if (place >= 0 && place < (lastPlaces[board]?.get(tab) ?? 0))
       violations.push(`change ${id} is out of order`);
     if (place >= 0) lastPlaces[board]?.set(tab, place);
+
+    const isUnknown = told.some(({ reason, mayHaveRun }) => reason === "outcome unknown" && mayHaveRun);
+    if (forgets && (isUnknown || outcome === "outcome unknown")) continue;
 
     if (id > 0 && place < 0 && mustBeKnown) violations.push(`change ${id} is lost`);
     if (id < 0 && told.length === 0 && mustBeKnown) violations.push(`the refusal of ${id} is not reported`);

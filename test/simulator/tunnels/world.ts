@@ -203,6 +203,27 @@ export class World {
     return this.startNode(app);
   }
 
+  /** Changes a stored record while no node runs, and empties its log. */
+  async changeRecord(change: (record: Record<string, unknown>) => object, app?: AppOptions, room = "room:1") {
+    for (const node of this.cluster.live) await this.stopNode(node);
+
+    const store = await this.cluster.open();
+    const record = JSON.parse((await store.read(room)).record ?? "");
+    const { tag, version } = record;
+    const text = JSON.stringify(change(record));
+    await store.write({
+      room,
+      expectedTag: tag,
+      tag,
+      version,
+      record: text,
+      entry: "{}",
+      dueAtMs: undefined,
+    });
+    await store.eraseLog?.(room, Number.MAX_SAFE_INTEGER);
+    await this.startNode(app);
+  }
+
   openTab(statesUser = true): Tab {
     const tab = new Tab(this, statesUser);
     this.#tabs.push(tab);
