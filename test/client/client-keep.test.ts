@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { connect, indexedDb } from "../../src/client.js";
 import { useWorld } from "../simulator/tunnels/use-world.js";
 import type { AppOptions, Tab } from "../simulator/tunnels/world.js";
@@ -363,6 +363,81 @@ describe("kept data", () => {
       expect([shown(), reasons(tab)]).toEqual([items, told]);
     },
   );
+
+  it("tells the page when a refusal clears it, and keeps what the same user changes afterwards", async () => {
+    const { world, reload } = await workOffline();
+    const { tab, board, add, shown } = await reload();
+    const seen: unknown[] = [];
+    board.onStatus(() => seen.push(shown()));
+    world.cookie = undefined;
+    await world.goOnline();
+    expect(seen).toEqual([undefined]);
+
+    void add(5);
+    world.cookie = "ada acme";
+    void tab.client.renewToken();
+    await world.pass(2_000);
+    expect([shown(), tab.outcomes.get(5)]).toEqual([[1, 2, 3, 5], "ok"]);
+  });
+
+  it("is stored again after the database was deleted under its page", async () => {
+    const { world, add, reload } = await workOffline();
+    world.profile.clear();
+    await world.pass(1_000);
+    void add(5);
+    await world.pass(100);
+
+    await reload();
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([1, 2, 3, 5]);
+  });
+
+  it("is left alone by an open tab with other params", async () => {
+    const { world, tab } = await workOffline({}, {}, { org: 1 });
+    const other = world.openTab();
+    other.open(other.kept, "room:1", { org: 2 });
+    await world.pass(100);
+    tab.close();
+    await world.pass(100);
+
+    const next = world.openTab();
+    next.open(next.kept, "room:1", { org: 1 });
+    await world.goOnline();
+    expect([(await world.stored()).items, other.refusals]).toEqual([[1, 2, 3], []]);
+  });
+
+  it("of a closed board waits while its user is in another organization", async () => {
+    const { world, tab, reload } = await workOffline();
+    tab.close();
+    world.cookie = "ada globex";
+    const other = world.openTab();
+    other.open(other.kept, "room:2");
+    await world.goOnline();
+
+    world.cookie = "ada acme";
+    await reload();
+    await world.pass(1_000);
+    expect((await world.stored()).items).toEqual([1, 2, 3]);
+  });
+
+  it("loses its states when another user's page opens offline", async () => {
+    const { world, reload } = await workOffline();
+    world.cookie = "bob acme";
+    await reload();
+
+    expect(await world.profile.dump("states")).toBe("[]");
+  });
+
+  it("is hidden when another tab has changed the user", async () => {
+    const page = new EventTarget();
+    vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
+    const { world, tab, shown } = await workOffline();
+
+    tab.user = null;
+    page.dispatchEvent(new Event("storage"));
+    await world.pass(1);
+    expect(shown()).toBeUndefined();
+  });
 
   it("has no states after eraseStates()", async () => {
     const { world, tab } = await workOffline();

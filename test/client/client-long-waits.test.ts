@@ -214,7 +214,10 @@ describe("an action with a long timeout", () => {
     }
     expect(update).toHaveBeenCalledTimes(350);
 
+    const announced = vi.fn();
+    board.onPending(announced);
     await world.goOnline();
+    expect(announced.mock.calls.length).toBeLessThan(30);
     expect(shown()).toEqual([...range(1, 300), 2_049]);
     expect(update.mock.calls.length).toBeLessThan(2_000);
   });

@@ -1,11 +1,12 @@
-import { after } from "../timer.js";
+import { Listeners } from "../listeners.js";
 import type { KeptAction, KeptState } from "./records.js";
 
 const NAME = "simurgh";
 const FORMAT = 1;
 
-/** Another tab can hold a transaction open while it's frozen. */
-const timeoutMs = 5_000;
+/** Another tab can hold a transaction open while it's frozen. The timeout has several steps, so that a busy page gets its turns too. */
+const timeoutStepMs = 500;
+const timeoutSteps = 10;
 
 // The parts of IndexedDB that are used. The package compiles without the types of browsers.
 
@@ -63,6 +64,8 @@ export function resultOf<Result>(request: Request<Result>): Promise<Result> {
 
 /** A page's connection to IndexedDB. It opens when it's needed. */
 export class Database {
+  /** Called when the database may have lost its data. */
+  readonly lossListeners = new Listeners();
   readonly #factory: Page["indexedDB"] | Error;
   #opening: Promise<OpenDatabase> | undefined;
 
@@ -83,8 +86,16 @@ export class Database {
    */
   transact<Result>(work: (tables: Tables) => Promise<Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
-      const cancel = after(timeoutMs, () => reject(new Error("IndexedDB doesn't answer")));
-      this.#run(work).then(resolve, reject).finally(cancel);
+      let steps = 0;
+      const timer = setInterval(() => {
+        if (++steps < timeoutSteps) return;
+        clearInterval(timer);
+        reject(new Error("IndexedDB doesn't answer"));
+      }, timeoutStepMs);
+
+      this.#run(work)
+        .then(resolve, reject)
+        .finally(() => clearInterval(timer));
     });
   }
 
@@ -129,6 +140,7 @@ export class Database {
     database.onversionchange = database.onclose = () => {
       database.close();
       this.#opening = undefined;
+      this.lossListeners.call();
     };
     return database;
   }

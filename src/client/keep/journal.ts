@@ -148,9 +148,14 @@ export class Journal {
   }
 
   /** Resolves after one more attempt to write everything. */
-  close(): Promise<void> {
+  flush(): Promise<void> {
     this.checkpoint();
-    return new Promise<void>((resolve) => this.#waiters.push(resolve)).then(() => this.#cancelRetry?.());
+    return new Promise((resolve) => this.#waiters.push(resolve));
+  }
+
+  async close(): Promise<void> {
+    await this.flush();
+    this.#cancelRetry?.();
   }
 
   #settle(row: Row): void {

@@ -233,6 +233,24 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     }
   }
 
+  /** Looks for the actions of tabs that have closed. */
+  refresh(): void {
+    if (!this.isLoading) void this.#read();
+  }
+
+  /** The database was cleared or deleted. */
+  async storeAgain(): Promise<void> {
+    await this.#journal.flush();
+
+    for (const [push, { row }] of this.#entries) {
+      if (row === undefined) continue;
+
+      row.stage = "new";
+      this.#user.socket.pushes.setSaved(push, false);
+      this.#journal.add(row);
+    }
+  }
+
   eraseState(): void {
     this.#view.forget();
     this.#journal.eraseState();
@@ -284,7 +302,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     for (const [push, { row, isOwn }] of entries) {
       if (row === undefined) continue;
 
-      if (stored.has(row)) pushes.saved(push);
+      if (stored.has(row)) pushes.setSaved(push, true);
       if (sentElsewhere.has(row)) takeTransmission(push, row.action);
       if (!gone.has(row)) continue;
 
@@ -313,9 +331,9 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     const { queue, room } = this.#topic;
     const { id, event, payload, owner, transmissions } = push;
 
-    // What a page changes in a kept state is meant for that state's identity.
-    const identity =
-      this.#view.kept?.identity ?? (owner === socket.user.owner ? this.#user.identity : undefined);
+    // What a page changes in a kept state, or before the server has named it, is meant for the identity that it knows.
+    const isNamed = owner.hello !== undefined && this.#view.kept === undefined;
+    const identity = isNamed ? owner === socket.user.owner && this.#user.identity : this.#view.identity;
     const { terms } = this.#view;
     const isNew = transmissions === 0 && this.#user.isCurrent && this.#last === undefined;
     if (!entry || !identity || !isNew || typeof payload !== "string" || !terms?.actions.includes(event))
@@ -398,11 +416,14 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     // Those of a newer page wait for one.
     const pageVersion = queue.pageVersion(this.#view.terms?.route) ?? Number.POSITIVE_INFINITY;
     const readable = all.filter(({ version, failure }) => failure || version <= pageVersion);
+    // A tab with other params may only be reloading.
+    const paramsHash = hashOfParams(params.keyOfPushes);
+    const wanted = this.isLoading ? readable : readable.filter((action) => action.params === paramsHash);
     const pushes: Push[] = [];
 
-    for (const action of this.#takeover.choose(readable, inUse, this.isLoading)) {
+    for (const action of this.#takeover.choose(wanted, inUse, this.isLoading)) {
       const row: Row = { action, stage: "stored", isMarked: false };
-      const hasOtherParams = action.params !== hashOfParams(params.keyOfPushes);
+      const hasOtherParams = action.params !== paramsHash;
       const failure =
         action.failure ?? (hasOtherParams && { ...closed("params changed"), mayHaveRun: false });
 
@@ -412,7 +433,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     }
 
     socket.pushes.restore(pushes);
-    for (const push of pushes) socket.pushes.saved(push);
+    for (const push of pushes) socket.pushes.setSaved(push, true);
 
     // Nothing is shown before the review has checked whose it is.
     const hadState = this.#topic.room.hasState;

@@ -1,12 +1,14 @@
 import { Handle } from "../handle.js";
+import { isSameIdentity } from "../hello.js";
 import { noParams } from "../join-params.js";
 import type { Keep } from "../options.js";
 import type { Socket } from "../socket.js";
+import type { Cancel } from "../timer.js";
 import type { Topic } from "../topic.js";
 import { type Database, resultOf } from "./database.js";
 import { KeptTopic } from "./kept-topic.js";
 import { hashOfParams, type KeptIdentity, type Scope } from "./records.js";
-import type { Tabs } from "./tabs.js";
+import { onOtherTabs, type Tabs } from "./tabs.js";
 
 /** What `indexedDb()` has made. */
 export interface Storage {
@@ -35,10 +37,11 @@ export class KeptUser {
   /** The handles that have joined a topic only to send its actions. */
   readonly #senders = new Set<Handle>();
   readonly #errors = new Set<string>();
+  readonly #stops: readonly Cancel[];
   #closed: Promise<unknown> = Promise.resolve();
   /** As the option `user` names them. Empty: a guest. */
   #name: string;
-  /** The user whom the server has confirmed. */
+  /** The user for whom the states of all others were erased. */
   #confirmed: string | undefined;
   #discards: number;
   #isOpen = false;
@@ -54,6 +57,12 @@ export class KeptUser {
 
     socket.user.listeners.add(() => this.#followUser());
     socket.statusListeners.add(() => this.#followStatus());
+    this.#stops = [
+      this.database.lossListeners.add(() => {
+        for (const kept of this.#topics.keys()) void kept.storeAgain();
+      }),
+      onOtherTabs(({ type }) => this.#followOtherTabs(type)),
+    ];
     queueMicrotask(() => {
       this.#followUser();
       this.#followStatus();
@@ -164,13 +173,18 @@ export class KeptUser {
     else if (user.discards !== this.#discards) this.#eraseOwnStates();
     this.#discards = user.discards;
 
-    // A user who has signed out on another page has left their states behind.
-    if (user.owner.hello && this.#confirmed !== name && this.socket.options.user) {
+    // A user who has signed out on another page has left their states behind. A page without a user may only be starting.
+    if ((user.owner.hello || name !== "") && this.#confirmed !== name && this.socket.options.user) {
       this.#confirmed = name;
       this.#erase((other) => other !== name);
     }
 
     for (const kept of [...this.#topics.keys()]) kept.review();
+  }
+
+  #followOtherTabs(event: string): void {
+    if (!this.isNamedNow && this.isCurrent) void this.socket.renewal.signIn();
+    else if (event !== "storage") for (const kept of this.#topics.keys()) kept.refresh();
   }
 
   #switchTo(name: string): void {
@@ -191,6 +205,7 @@ export class KeptUser {
     const wasOpen = this.#isOpen;
     this.#isOpen = this.socket.status === "open";
 
+    if (this.socket.status === "closed") for (const stop of this.#stops) stop();
     if (this.isRefused) this.#eraseOwnStates();
     if (this.#isOpen && !wasOpen) this.#sendForClosedTopics().catch((cause) => this.failInDatabase(cause));
   }
@@ -215,7 +230,11 @@ export class KeptUser {
     await this.#closed;
     const all = await this.database.transact(({ actions }) => resultOf(actions.getAll()));
 
-    const waiting = all.filter(({ failure }) => failure === undefined);
+    // Those of another identity wait for their topic's next visit, by which time the user may have switched back.
+    const { hello } = socket.user.owner;
+    const waiting = all.filter(
+      ({ failure, identity }) => !failure && hello && isSameIdentity(identity, hello),
+    );
     const withParams = new Set(
       waiting.filter(({ params }) => params !== hashOfParams(noParams)).map(({ scope }) => scope),
     );

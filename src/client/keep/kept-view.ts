@@ -9,6 +9,8 @@ import { hashOfParams, type KeptIdentity, type KeptState } from "./records.js";
 export class KeptView {
   /** What stands in for the server's state. */
   kept: KeptState | undefined;
+  /** That of the latest state, even if that is no longer shown. */
+  identity: KeptIdentity | undefined;
   readonly #topic: Topic;
   readonly #scope: string;
   /** Whose the server's latest state is. Undefined if it must not be kept. */
@@ -22,13 +24,14 @@ export class KeptView {
 
   /** The latest that are known, which may be an earlier page's. */
   get terms(): RoomTerms | undefined {
-    this.#terms = this.#topic.queue.terms ?? this.#terms ?? this.kept;
+    this.#terms = this.#topic.queue.terms ?? this.#terms;
     return this.#terms;
   }
 
   /** The topic has a state from the server. */
   follow(identity: KeptIdentity | undefined): void {
     this.kept = undefined;
+    this.identity = identity;
     this.#owner = identity && { identity, params: hashOfParams(this.#topic.params.acceptedKey) };
   }
 
@@ -41,7 +44,11 @@ export class KeptView {
     const isReadable = oldest <= pageVersion && pageVersion <= version;
     const isOwn =
       state.params === hashOfParams(params.keyOfPushes) && (!hello || isSameIdentity(identity, hello));
-    if (!isReadable || !isOwn || room.hasState) return;
+    if (!isOwn || room.hasState) return;
+
+    this.identity = identity;
+    this.#terms ??= state;
+    if (!isReadable) return;
 
     this.kept = state;
     queue.see(route, version);

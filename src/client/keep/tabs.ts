@@ -47,3 +47,14 @@ export class Tabs {
     this.#locks?.request(name, { mode: "shared", signal }, () => {}).then(released, () => {});
   }
 }
+
+/** Calls `listener` after the events that follow a change in another tab: to `localStorage`, or its closing. */
+export function onOtherTabs(listener: (event: { readonly type: string }) => void): Cancel {
+  const page: { addEventListener?(type: string, listener: unknown, options: object): void } =
+    globalThis as object; // Node lacks it.
+  const controller = new AbortController();
+
+  for (const type of ["storage", "visibilitychange"])
+    page.addEventListener?.(type, listener, { signal: controller.signal });
+  return () => controller.abort();
+}

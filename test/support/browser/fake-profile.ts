@@ -46,6 +46,11 @@ export class Profile {
     return JSON.stringify(rows);
   }
 
+  /** As when the user clears the site's data. */
+  clear(): void {
+    this.#factory.deleteDatabase("simurgh");
+  }
+
   /** IndexedDB needs turns of the event loop, in which no fake time may pass. */
   get isBusy(): boolean {
     return this.#running > 0;
