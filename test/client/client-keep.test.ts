@@ -131,7 +131,7 @@ describe("a channel with keep", () => {
 
     if (way === "signal") controller.abort();
     void add(6, { latest: way === "latest" });
-    await world.pass(100);
+    await world.pass(200);
     expect((await reload()).shown()).toEqual([1, 2, 3, -4, 6]);
   });
 

@@ -7,6 +7,8 @@ import type { Failure, KeptAction, KeptState } from "./records.js";
 
 /** Milliseconds until a new state is written. It can be large, and change many times a second. */
 const checkpointMs = 500;
+/** Milliseconds between two writes while actions replace each other, as in a drag. */
+const dragMs = 100;
 /** Milliseconds between two attempts while IndexedDB fails. */
 const retryMs = 5_000;
 /** The states of the topics that were used last are kept. */
@@ -66,14 +68,15 @@ export class Journal {
   readonly #dropped: string[] = [];
   readonly #confirmed: string[] = [];
   readonly #reports: (Report & Pick<Row, "action">)[] = [];
-  /** The ids of the actions that were sent and have settled, but that the database may still have. */
-  readonly #lingering = new Set<string>();
+  /** By id: the actions that were sent and have settled, but that the database may still have. */
+  readonly #lingering = new Map<string, ReturnType<typeof queueAndNumberOf>>();
   #state: "written" | "changed" | "due" | "erased" = "written";
   #isWriting = false;
   #isDue = false;
   #hasFailed = false;
   #cancelCheckpoint: Cancel | undefined;
   #cancelRetry: Cancel | undefined;
+  #isDragging = false;
   /** Called when all is written. */
   readonly #waiters: (() => void)[] = [];
 
@@ -93,14 +96,14 @@ export class Journal {
   }
 
   oldestLingering(queue: string): number | undefined {
-    const places = [...this.#lingering].map(queueAndNumberOf);
+    const places = [...this.#lingering.values()];
     const numbers = places.flatMap((place) => (place?.queue === queue ? [place.number] : []));
     return numbers.length === 0 ? undefined : Math.min(...numbers);
   }
 
   add(row: Row): void {
     this.#added.add(row);
-    if (this.#cancelRetry === undefined) this.#writeSoon();
+    if (this.#cancelRetry === undefined && !this.#isDragging) this.#writeSoon();
   }
 
   mark(row: Row, sent: Transmission): void {
@@ -113,7 +116,14 @@ export class Journal {
   drop(row: Row): void {
     this.#settle(row);
     this.#dropped.push(row.action.id);
+    if (this.#isDragging) return;
+
     this.#writeSoon();
+    this.#isDragging = true;
+    after(dragMs, () => {
+      this.#isDragging = false;
+      this.#writeSoon();
+    });
   }
 
   confirm(row: Row): void {
@@ -161,7 +171,7 @@ export class Journal {
   #settle(row: Row): void {
     this.#added.delete(row);
     this.#marked.delete(row);
-    if (row.action.sent !== undefined) this.#lingering.add(row.action.id);
+    if (row.action.sent !== undefined) this.#lingering.set(row.action.id, queueAndNumberOf(row.action.id));
   }
 
   #writeSoon(): void {
