@@ -88,7 +88,7 @@ export class Journal {
 
   /** Whether so many actions linger that the room might forget their replies. */
   get isBehind(): boolean {
-    return this.#lingering.size >= QUEUE_WINDOW;
+    return this.#lingering.size >= 2 * QUEUE_WINDOW;
   }
 
   get isIdle(): boolean {

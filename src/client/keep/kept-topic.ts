@@ -4,7 +4,7 @@ import { stayFor } from "../bindings/last-pushes.js";
 import type { Handle } from "../handle.js";
 import { isSameIdentity } from "../hello.js";
 import { updaterOf } from "../optimistic.js";
-import type { Push, Settlement, Updater } from "../push.js";
+import type { Push, Settlement, Transmission, Updater } from "../push.js";
 import { PushReply } from "../push-reply.js";
 import { isOverChannelLimit } from "../refusals.js";
 import type { Subscriber } from "../subscriber.js";
@@ -49,6 +49,8 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   /** The latest handle with updaters. They still apply after it has left. */
   #optimist: Handle | undefined;
   #isSuspended = false;
+  /** Of the pushes that were marked last. */
+  #firstMarked: Push | undefined;
   #reads = 0;
   #release: Cancel | undefined;
 
@@ -96,11 +98,9 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     if (objection !== undefined) return objection;
 
     const sent = { ...point, atMs: Date.now() };
-    if (!row.isMarked && row.stage !== "new") {
-      // The next page must know which actions may have run.
-      for (const next of this.#unmarkedFrom(push)) this.#journal.mark(next, sent);
-      return false;
-    }
+    const needsMark = !row.isMarked && row.stage !== "new";
+    if (needsMark || push === this.#firstMarked) this.#markFrom(push, sent);
+    if (needsMark) return false;
 
     row.isMarked = true;
     row.action = { ...row.action, sent: row.action.sent ?? sent, epoch: row.action.epoch ?? point.epoch };
@@ -109,12 +109,21 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     return true;
   }
 
-  #unmarkedFrom(first: Push): Row[] {
+  /** The next page must know which actions may have run. One window is marked while the one before is under way. */
+  #markFrom(first: Push, sent: Transmission): void {
     const pushes = this.#user.socket.pushes.all(this.#topic);
     const start = pushes.indexOf(first);
-    const rows = pushes.slice(start, start + QUEUE_WINDOW).map((push) => this.#entries.get(push)?.row);
+    const isUnmarked = (push: Push): boolean => this.#entries.get(push)?.row?.isMarked === false;
+    const next = pushes
+      .slice(start, start + 2 * QUEUE_WINDOW)
+      .filter(isUnmarked)
+      .slice(0, QUEUE_WINDOW);
 
-    return rows.flatMap((row) => (row === undefined || row.isMarked ? [] : [row]));
+    this.#firstMarked = next[0];
+    for (const push of next) {
+      const row = this.#entries.get(push)?.row;
+      if (row !== undefined) this.#journal.mark(row, sent);
+    }
   }
 
   #objectionTo({ identity, version, epoch, event }: KeptAction): ServerReply | undefined {

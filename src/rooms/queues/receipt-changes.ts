@@ -16,7 +16,7 @@ import {
   type RecordReceipts,
 } from "./receipts.js";
 
-/** A client has a window of actions under way, and may not have noted the replies of the one before. */
+/** A client has a window of actions under way, and may not have noted the replies of the two before. */
 const OUTCOMES_MAX = 3 * QUEUE_WINDOW;
 
 /** A receipt keeps no responses above this size in total, but only their status. */
