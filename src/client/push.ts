@@ -54,7 +54,7 @@ export interface PushKeeper {
   admit(push: Push): boolean | ServerReply;
   /** Returns what the caller gets. `isFromRoom`: the room has given the reply, which holds for every transmission by any tab. */
   settled(push: Push, settlement: Settlement, isFromRoom: boolean): Settlement;
-  dropped(push: Push): void;
+  dropped(push: Push, isReplaced: boolean): void;
   /** The lowest number of a queue's settled pushes that the next page would still send. */
   oldestLingering(queue: string): number | undefined;
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
+import { Database } from "../../src/client/keep/database.js";
 import { connect, indexedDb } from "../../src/client.js";
 import { useWorld } from "../simulator/tunnels/use-world.js";
 import type { AppOptions, Tab } from "../simulator/tunnels/world.js";
@@ -123,6 +124,19 @@ describe("a channel with keep", () => {
     expect((await world.stored()).items).toEqual([1, 2, 3]);
   });
 
+  it("sends the actions that it has marked but never sent, even if the room forgets", async () => {
+    const { world, tab, add, board } = await workOffline();
+    for (let id = 5; id <= 200; id++) void add(id);
+    world.goOffline(undefined, 0);
+    for (let waitedMs = 0; waitedMs < 20_000 && board.status !== "joined"; waitedMs++) await world.pass(1);
+    world.goOffline("replies");
+    await world.waitLong();
+
+    await world.changeRecord(({ queues: _, ...record }) => record);
+    await world.goOnline();
+    expect([(await world.stored()).items.length, tab.refusals.length]).toEqual([199, 100]);
+  });
+
   it.each(["signal", "latest"])("forgets a push that was withdrawn by %s", async (way) => {
     const { world, add, reload } = await workOffline();
     const controller = new AbortController();
@@ -194,6 +208,19 @@ describe("two tabs", () => {
     await world.restart({ version: 2 });
     await world.goOnline();
     expect([(await world.stored()).items, reasons(second)]).toEqual([[1], [[1, "outdated page", true]]]);
+  });
+
+  it("say so after the database was deleted too", async () => {
+    const { world, first, second } = await takeOver([1]);
+    first.network.silence("replies", Number.POSITIVE_INFINITY);
+    await world.pass(1_000);
+    world.profile.clear();
+    await world.pass(1_000);
+    first.close();
+
+    await world.restart({ version: 2 });
+    await world.goOnline();
+    expect(reasons(second)).toEqual([[1, "outdated page", true]]);
   });
 
   it("say so of their own actions too, if they have no Web Locks", async () => {
@@ -390,6 +417,69 @@ describe("kept data", () => {
     await reload();
     await world.goOnline();
     expect((await world.stored()).items).toEqual([1, 2, 3, 5]);
+  });
+
+  it.each([0, 1, 2, 3, 4])(
+    "loses nothing if the database is deleted at transaction %i of a backlog",
+    async (number) => {
+      const { world, add, reload } = await workOffline();
+      const ids = Array.from({ length: 150 }, (_, index) => index + 5);
+      for (const id of ids) void add(id);
+      await world.pass(100);
+      await reload();
+
+      const { transact } = Database.prototype;
+      let count = 0;
+      vi.spyOn(Database.prototype, "transact").mockImplementation(function (this: Database, work) {
+        if (count++ === number) world.profile.clear();
+        return transact.call(this, work);
+      });
+      await world.goOnline();
+      expect((await world.stored()).items).toEqual([1, 2, 3, ...ids]);
+    },
+  );
+
+  it("says that an action may have run whose mark a full disk has refused at first", async () => {
+    const { world, board, reload } = await workOffline();
+    world.profile.storage = "full";
+    world.goOffline(undefined, 0);
+    for (let waitedMs = 0; waitedMs < 20_000 && board.status !== "joined"; waitedMs++) await world.pass(1);
+    world.goOffline("replies");
+    await world.pass(1_000);
+    world.profile.storage = "works";
+    await world.pass(6_000);
+
+    await world.restart({ version: 2 });
+    const { tab } = await reload();
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([1, 2, 3]);
+    expect(reasons(tab)).toContainEqual([3, "outdated page", true]);
+  });
+
+  it("doesn't hold back a push that follows an online switch of the organization", async () => {
+    const { world, tab, add, shown } = await workOffline();
+    await world.goOnline();
+    world.cookie = "ada globex";
+    await tab.client.renewToken();
+    void add(5);
+    expect(shown()).toBeUndefined();
+
+    await world.pass(2_000);
+    expect((await world.stored()).by[5]).toBe("ada globex");
+  });
+
+  it("is neither shown nor changed after an offline switch of the params", async () => {
+    let org = "a";
+    const { world, tab, add, shown, reload } = await workOffline({}, {}, () => ({ org }));
+    org = "b";
+    void tab.client.renewToken();
+    void add(5);
+    await world.pass(6_000);
+    expect(shown()).toBeUndefined();
+
+    await reload(undefined, { org: "a" });
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([1, 2, 3]);
   });
 
   it("is left alone by an open tab with other params", async () => {

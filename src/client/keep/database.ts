@@ -66,6 +66,8 @@ export function resultOf<Result>(request: Request<Result>): Promise<Result> {
 export class Database {
   /** Called when the database may have lost its data. */
   readonly lossListeners = new Listeners();
+  /** How often that has happened. */
+  losses = 0;
   readonly #factory: Page["indexedDB"] | Error;
   #opening: Promise<OpenDatabase> | undefined;
 
@@ -140,6 +142,7 @@ export class Database {
     database.onversionchange = database.onclose = () => {
       database.close();
       this.#opening = undefined;
+      this.losses++;
       this.lossListeners.call();
     };
     return database;

@@ -92,7 +92,7 @@ export class Journal {
   }
 
   get isIdle(): boolean {
-    return this.#lingering.size === 0 && !this.#isWriting;
+    return this.#lingering.size + this.#dropped.length === 0 && !this.#isWriting;
   }
 
   oldestLingering(queue: string): number | undefined {
@@ -113,12 +113,12 @@ export class Journal {
   }
 
   /** Removes an action that has changed nothing. */
-  drop(row: Row): void {
+  drop(row: Row, isReplaced: boolean): void {
     this.#settle(row);
     this.#dropped.push(row.action.id);
-    if (this.#isDragging) return;
+    if (!isReplaced || !this.#isDragging) this.#writeSoon();
+    if (!isReplaced || this.#isDragging) return;
 
-    this.#writeSoon();
     this.#isDragging = true;
     after(dragMs, () => {
       this.#isDragging = false;
@@ -135,7 +135,8 @@ export class Journal {
 
   report(row: Row, report: Report): void {
     this.#settle(row);
-    this.#reports.push({ ...report, action: row.action });
+    // No other tab can report an action that the database lacks.
+    this.#reports.push({ ...report, isOwn: report.isOwn || row.stage === "new", action: row.action });
     this.#writeSoon();
   }
 
@@ -158,13 +159,9 @@ export class Journal {
   }
 
   /** Resolves after one more attempt to write everything. */
-  flush(): Promise<void> {
-    this.checkpoint();
-    return new Promise((resolve) => this.#waiters.push(resolve));
-  }
-
   async close(): Promise<void> {
-    await this.flush();
+    this.checkpoint();
+    await new Promise<void>((resolve) => this.#waiters.push(resolve));
     this.#cancelRetry?.();
   }
 
@@ -213,6 +210,7 @@ export class Journal {
 
   /** Never rejects. */
   async #write(batch: Batch): Promise<Written> {
+    const { losses } = this.#database;
     let found: readonly (KeptAction | undefined)[] | undefined;
 
     try {
@@ -220,6 +218,14 @@ export class Journal {
       if (batch.added.length > 0 || batch.state !== undefined) this.#hasFailed = false;
     } catch (cause) {
       await this.#recover(batch, cause);
+    }
+
+    // The owner has added its rows again, and nothing that this write has missed is another tab's doing.
+    const isLost = losses !== this.#database.losses;
+    if (isLost) {
+      found = undefined;
+      tellInDoubt(batch.reports);
+      this.#isDue = true;
     }
 
     for (const id of [...batch.removed, ...batch.reports.map(({ action }) => action.id)])
@@ -233,7 +239,8 @@ export class Journal {
     const sentElsewhere = new Set<Row>();
     for (const [index, [row, sent]] of batch.marked.entries()) {
       const earlier = found?.[index];
-      this.#marked.delete(row);
+      // After a failure, the action is sent all the same, and the mark is written later.
+      if (found !== undefined) this.#marked.delete(row);
       row.isMarked = true;
       row.action = { ...row.action, sent: earlier?.sent ?? sent, epoch: row.action.epoch ?? sent.epoch };
 
@@ -250,7 +257,7 @@ export class Journal {
 
     this.#cancelRetry ??= after(retryMs, () => {
       this.#cancelRetry = undefined;
-      if (this.#added.size > 0) this.#writeSoon();
+      if (this.#added.size + this.#marked.size > 0) this.#writeSoon();
     });
 
     const rest: Batch = { added: [], marked: [], removed, reports, state: state && "erased" };
@@ -258,8 +265,7 @@ export class Journal {
 
     // The owner knows of the failure.
     await this.#database.transact((tables) => this.#apply(tables, rest)).catch(() => {});
-    for (const { tell, failure, isFromRoom } of reports)
-      tell({ ...failure, mayHaveRun: failure.mayHaveRun || !isFromRoom });
+    tellInDoubt(reports);
   }
 
   /** Returns what the database had for each marked action. */
@@ -291,6 +297,12 @@ export class Journal {
     const [found] = await Promise.all([Promise.all(marking), storing, ...reporting]);
     return found;
   }
+}
+
+/** For reports whose rows couldn't be read. */
+function tellInDoubt(reports: readonly Report[]): void {
+  for (const { tell, failure, isFromRoom } of reports)
+    tell({ ...failure, mayHaveRun: failure.mayHaveRun || !isFromRoom });
 }
 
 async function putState(states: Tables["states"], state: KeptState): Promise<void> {

@@ -4,6 +4,7 @@ import { stayFor } from "../bindings/last-pushes.js";
 import type { Handle } from "../handle.js";
 import { isSameIdentity } from "../hello.js";
 import { updaterOf } from "../optimistic.js";
+import type { Owner } from "../owner.js";
 import type { Push, Settlement, Transmission, Updater } from "../push.js";
 import { PushReply } from "../push-reply.js";
 import { isOverChannelLimit } from "../refusals.js";
@@ -15,7 +16,7 @@ import { resultOf } from "./database.js";
 import { Journal, type JournalOwner, type Report, type Row, type Written } from "./journal.js";
 import type { KeptUser } from "./kept-user.js";
 import { KeptView } from "./kept-view.js";
-import { type Failure, hashOfParams, type KeptAction, type KeptState } from "./records.js";
+import { type Failure, hashOfParams, type KeptAction, type KeptIdentity, type KeptState } from "./records.js";
 import { Reporter } from "./reporter.js";
 import { lockOf, Takeover } from "./takeover.js";
 
@@ -30,6 +31,8 @@ interface Entry {
   readonly isOwn: boolean;
   /** Undefined until it's known that the push is an action, and whose it is. */
   row: Row | undefined;
+  /** Set if the push was made in a kept state, which is this identity's. */
+  readonly identity?: KeptIdentity | undefined;
 }
 
 /** Follows one user's pushes in a topic: it stores them, brings back those of earlier pages, and says when each may be sent. */
@@ -48,6 +51,10 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   #last: { readonly state: KeptState | undefined } | undefined;
   /** The latest handle with updaters. They still apply after it has left. */
   #optimist: Handle | undefined;
+  /** Whom `#view.identity` names, until the next sign-in. */
+  #viewer: Owner | undefined;
+  /** Whether a sign-in is under way that the server may answer with another identity at any moment. */
+  #isSwitching = false;
   #isSuspended = false;
   /** Of the pushes that were marked last. */
   #firstMarked: Push | undefined;
@@ -80,8 +87,16 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   // What the topic asks.
 
   added(push: Push): void {
-    this.#entries.set(push, { isOwn: true, row: undefined });
-    this.#keep(push);
+    const { room, params } = this.#topic;
+    this.#entries.set(push, {
+      isOwn: true,
+      row: undefined,
+      identity: room.isKept ? this.#view.identity : undefined,
+    });
+
+    // After a sign-in, the push learns its params in a microtask.
+    if (params.mayChange) queueMicrotask(() => this.#keep(push));
+    else this.#keep(push);
   }
 
   admit(push: Push): boolean | ServerReply {
@@ -104,8 +119,8 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 
     row.isMarked = true;
     row.action = { ...row.action, sent: row.action.sent ?? sent, epoch: row.action.epoch ?? point.epoch };
-    // Since the mark, any tab may have sent the action.
-    push.sentAt ??= row.action.sent;
+    // Since the mark, another tab may have sent the action.
+    if (this.#isShared(push)) push.sentAt ??= row.action.sent;
     return true;
   }
 
@@ -124,6 +139,11 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
       const row = this.#entries.get(push)?.row;
       if (row !== undefined) this.#journal.mark(row, sent);
     }
+  }
+
+  /** Without Web Locks, other tabs take over this page's actions too. */
+  #isShared(push: Push): boolean {
+    return this.#entries.get(push)?.isOwn === false || !this.#user.tabs.hasLocks;
   }
 
   #objectionTo({ identity, version, epoch, event }: KeptAction): ServerReply | undefined {
@@ -157,7 +177,6 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
       if (push.caller.promise) push.caller.promise.isHandled = true;
       return keptForLater;
     } else {
-      // Without Web Locks, other tabs take over this page's actions too.
       const mayBeShared = isOwn && !isFromRoom && row.stage !== "new" && !this.#user.tabs.hasLocks;
       const failure = mayBeShared ? { ...settlement, mayHaveRun: true } : settlement;
 
@@ -175,10 +194,10 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     return this.#isSuspended || (!hasEnded && (error === undefined || isOverChannelLimit(reply)));
   }
 
-  dropped(push: Push): void {
+  dropped(push: Push, isReplaced: boolean): void {
     const row = this.#entries.get(push)?.row;
     this.#entries.delete(push);
-    if (row !== undefined) this.#journal.drop(row);
+    if (row !== undefined) this.#journal.drop(row, isReplaced);
   }
 
   oldestLingering(queue: string): number | undefined {
@@ -198,12 +217,19 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     if (this.#topic.room.isKept) return;
 
     this.#view.follow(this.#user.identity);
+    this.#viewer = this.#user.socket.user.owner;
+    this.#isSwitching = false;
     this.#journal.stateChanged();
   }
 
-  /** A page that still expects the same user shows the state again, as it would after a reload. */
+  /** An offline page that still expects the same user shows the state again, as it would after a reload. */
   clearing(): void {
+    const { connection } = this.#user.socket;
     if (!this.#user.isRefused) this.#view.kept ??= this.#view.snapshot(this.#entries.keys());
+
+    this.#isSwitching = true;
+    // Later, because it reads the params, on which an effect that calls `renewToken()` must not come to depend.
+    if (!connection.isOpen) queueMicrotask(() => this.wentOffline());
   }
 
   leaving(subscriber: Subscriber): void {
@@ -233,7 +259,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     if (!this.#user.isCurrent || this.#last !== undefined) return;
 
     if (kept !== undefined && hello !== undefined && !isSameIdentity(kept.identity, hello)) this.eraseState();
-    if (this.#view.showIfMissing()) this.#showChanges([...this.#entries.keys()]);
+    if (!this.#isSwitching && this.#view.showIfMissing()) this.#showChanges([...this.#entries.keys()]);
 
     for (const [push, { row }] of [...this.#entries]) {
       if (row === undefined) this.#keep(push);
@@ -242,17 +268,27 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     }
   }
 
+  wentOffline(): void {
+    this.#isSwitching = false;
+    this.review();
+  }
+
   /** Looks for the actions of tabs that have closed. */
   refresh(): void {
     if (!this.isLoading) void this.#read();
   }
 
   /** The database was cleared or deleted. */
-  async storeAgain(): Promise<void> {
-    await this.#journal.flush();
-
+  storeAgain(): void {
     for (const [push, { row }] of this.#entries) {
       if (row === undefined) continue;
+
+      // The mark of another tab is lost too.
+      const { sent, epoch = "-", atMs } = row.action;
+      if (this.#isShared(push)) {
+        row.action = { ...row.action, sent: sent ?? { epoch, revision: 0, atMs } };
+        takeTransmission(push, row.action);
+      }
 
       row.stage = "new";
       this.#user.socket.pushes.setSaved(push, false);
@@ -340,12 +376,20 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     const { queue, room } = this.#topic;
     const { id, event, payload, owner, transmissions } = push;
 
-    // What a page changes in a kept state, or before the server has named it, is meant for the identity that it knows.
-    const isNamed = owner.hello !== undefined && this.#view.kept === undefined;
-    const identity = isNamed ? owner === socket.user.owner && this.#user.identity : this.#view.identity;
+    // Until the server has named the push's owner, an earlier page's identity stands in.
+    const named = owner.hello && owner === socket.user.owner ? this.#user.identity : undefined;
+    const identity =
+      entry?.identity ?? named ?? (!owner.hello && owner === this.#viewer && this.#view.identity);
     const { terms } = this.#view;
     const isNew = transmissions === 0 && this.#user.isCurrent && this.#last === undefined;
-    if (!entry || !identity || !isNew || typeof payload !== "string" || !terms?.actions.includes(event))
+    if (
+      !entry ||
+      entry.row ||
+      !identity ||
+      !isNew ||
+      typeof payload !== "string" ||
+      !terms?.actions.includes(event)
+    )
       return;
 
     push.isKept = true;
@@ -421,6 +465,9 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     const { queue, params } = this.#topic;
     const isShown = this.reporter.listener !== undefined && !this.#user.isRefused;
     if (state !== undefined && isShown) this.#view.offer(state, socket.user.owner.hello);
+    // The topic may have been opened in the middle of a sign-in.
+    if (socket.user.owner.hello || !socket.user.hello) this.#viewer ??= socket.user.owner;
+    else if (this.isLoading && !socket.error) this.#isSwitching = true;
 
     // Those of a newer page wait for one.
     const pageVersion = queue.pageVersion(this.#view.terms?.route) ?? Number.POSITIVE_INFINITY;

@@ -59,7 +59,7 @@ export class KeptUser {
     socket.statusListeners.add(() => this.#followStatus());
     this.#stops = [
       this.database.lossListeners.add(() => {
-        for (const kept of this.#topics.keys()) void kept.storeAgain();
+        for (const kept of this.#topics.keys()) kept.storeAgain();
       }),
       onOtherTabs(({ type }) => this.#followOtherTabs(type)),
     ];
@@ -207,6 +207,7 @@ export class KeptUser {
 
     if (this.socket.status === "closed") for (const stop of this.#stops) stop();
     if (this.isRefused) this.#eraseOwnStates();
+    else if (this.socket.error) for (const kept of [...this.#topics.keys()]) kept.wentOffline();
     if (this.#isOpen && !wasOpen) this.#sendForClosedTopics().catch((cause) => this.failInDatabase(cause));
   }
 

@@ -56,8 +56,10 @@ export class KeptView {
 
   /** Returns whether it has shown the kept state. */
   showIfMissing(): boolean {
-    const { room } = this.#topic;
+    const { room, params } = this.#topic;
     if (this.kept === undefined || room.hasState) return false;
+    if (params.mayChange && (params.haveChanged || hashOfParams(params.latestKey) !== this.kept.params))
+      return false;
 
     const { state, revision, epoch } = this.kept;
     room.showKept({ state: JSON.parse(state), version: revision, epoch });
