@@ -1,5 +1,10 @@
-import { queueAndNumberOf, type RefNote, type RoomPoint } from "../channels/protocol/push-ref.js";
-import { QUEUE_WINDOW, type RoomTerms } from "../channels/protocol/room.js";
+import {
+  QUEUE_WINDOW,
+  queueAndNumberOf,
+  type RefNote,
+  type RoomPoint,
+  type RoomTerms,
+} from "../channels/protocol/room.js";
 import { isOld, type Push, type PushKeeper, type PushQueue, type Standing } from "./push.js";
 
 interface QueueTopic {

@@ -1,6 +1,6 @@
 /** A push without a reply, and the parts of its topic that it needs. */
 
-import type { RefNote, RoomPoint } from "../channels/protocol/push-ref.js";
+import type { RefNote, RoomPoint } from "../channels/protocol/room.js";
 import type { Json } from "../shared/json.js";
 import type { Owner } from "./owner.js";
 import type { PushReply } from "./push-reply.js";

@@ -1,5 +1,5 @@
 import type { Caller } from "../channels/client-identity.js";
-import type { QueuePlace } from "../channels/protocol/push-ref.js";
+import type { QueuePlace } from "../channels/protocol/room.js";
 import type { UntypedRoom } from "../channels/room-definition.js";
 import { countPartsIn } from "../limits/message-memory.js";
 import type { CallOptions } from "./room-types.js";

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { noteOf, pushIdOf, refOf } from "../../src/channels/protocol/push-ref.js";
+import { noteOf, pushIdOf } from "../../src/channels/protocol/push-ref.js";
+import { refOf } from "../../src/channels/protocol/room.js";
 import { channel } from "../../src/index.js";
 import { fitted, jsonBytesOf } from "../../src/rooms/queues/receipts.js";
 import { useRoomCluster } from "../support/rooms/room-cluster.js";

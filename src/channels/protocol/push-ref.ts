@@ -1,58 +1,12 @@
-/**
- * The ref of a push with an id: `once:<id>`, or `late:<id>` for a retry. Phoenix only echoes it. An action's ref can have a note in front,
- * if the node has stated its terms: `#<page version>[,<after>,<from>[,<revision>,<epoch>]]:once:<id>`.
- */
+/** Reads the refs that `refOf` writes. */
 
 import type { Ref } from "./message.js";
-
-const ONCE = "once:";
-const LATE = "late:";
+import { LATE, ONCE, queueAndNumberOf, type RefNote } from "./room.js";
 
 /** Maximum characters of a ref with an id, without its note, because nodes store and exchange the ids. Longer refs are ordinary refs. */
 const REF_LENGTH_MAX = 100;
 
 const NOTE = /^#(\d{1,15})(?:,(\d{1,15}),(\d{1,15})(?:,(\d{1,15}),([a-z0-9.-]{1,100}))?)?:/;
-
-/** The id of a push of `simurgh/client`: the name of the client that has made it, and a rising number. */
-const NUMBERED_ID = /^([a-z0-9]{1,32})-([1-9]\d{0,14})(?:-o)?$/;
-
-/** What a client knew of its room when it first sent a push. The push can only be in later commits. */
-export interface RoomPoint {
-  readonly epoch: string;
-  readonly revision: number;
-}
-
-/** Where an action stands among the waiting actions that one client has made in a room. */
-export interface QueuePlace {
-  readonly queue: string;
-  readonly number: number;
-  /** The number of the action that must be handled first, or 0. */
-  readonly after: number;
-  /** The client has the replies to all lower numbers. */
-  readonly from: number;
-  /** Set if the action was sent so long ago that the room's log may have dropped its reply. */
-  readonly sentAt?: RoomPoint | undefined;
-}
-
-export interface RefNote {
-  /** The version of the state that the push was made for. */
-  readonly pageVersion: number;
-  readonly place?: QueuePlace | undefined;
-}
-
-export function refOf(id: string, isLate: boolean, note?: RefNote): string {
-  const ref = (isLate ? LATE : ONCE) + id;
-  if (note === undefined) return ref;
-
-  const { pageVersion, place } = note;
-  const fields = [pageVersion, place?.after, place?.from, place?.sentAt?.revision, place?.sentAt?.epoch];
-  return `#${fields.filter((field) => field !== undefined)}:${ref}`;
-}
-
-export function queueAndNumberOf(id: string): Pick<QueuePlace, "queue" | "number"> | undefined {
-  const [, queue, number] = NUMBERED_ID.exec(id) ?? [];
-  return queue === undefined ? undefined : { queue, number: Number(number) };
-}
 
 function withoutNote(ref: string): string {
   return ref.startsWith("#") ? ref.replace(NOTE, "") : ref;

@@ -1,5 +1,4 @@
-import { queueAndNumberOf } from "../../channels/protocol/push-ref.js";
-import { QUEUE_WINDOW } from "../../channels/protocol/room.js";
+import { QUEUE_WINDOW, queueAndNumberOf } from "../../channels/protocol/room.js";
 import type { Transmission } from "../push.js";
 import { after, type Cancel } from "../timer.js";
 import { type Database, resultOf, type Tables } from "./database.js";

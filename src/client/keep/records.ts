@@ -1,10 +1,10 @@
 /** What pages store in IndexedDB, in format 1: the version of the database. Every later release must open these. */
 
-import type { RoomPoint } from "../../channels/protocol/push-ref.js";
-import type { RoomTerms } from "../../channels/protocol/room.js";
-import { textHash } from "../../shared/text-hash.js";
+import type { RoomPoint, RoomTerms } from "../../channels/protocol/room.js";
+import { hashOf } from "../../rooms/state/blocks.js";
 import type { Hello } from "../hello.js";
 import type { Settlement, Transmission } from "../push.js";
+import { toBytes } from "../text.js";
 
 /** Whose data it is, and of which topic. */
 export type Scope = readonly [address: string, user: string, topic: string];
@@ -48,5 +48,5 @@ export interface KeptState extends Kept, RoomPoint, RoomTerms {
 }
 
 export function hashOfParams(paramsKey: string | undefined): number {
-  return textHash(paramsKey ?? "");
+  return hashOf(toBytes(paramsKey ?? ""));
 }

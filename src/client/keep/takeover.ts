@@ -1,4 +1,4 @@
-import { queueAndNumberOf } from "../../channels/protocol/push-ref.js";
+import { queueAndNumberOf } from "../../channels/protocol/room.js";
 import type { KeptAction } from "./records.js";
 import type { Tabs } from "./tabs.js";
 

@@ -1,5 +1,5 @@
 import { Refusal } from "../../channels/delivery/refusal.js";
-import type { QueuePlace } from "../../channels/protocol/push-ref.js";
+import type { QueuePlace } from "../../channels/protocol/room.js";
 import { QUEUE_WINDOW } from "../../channels/protocol/room.js";
 import { Reply } from "../../shared/result.js";
 import { fromStored, toStored } from "../commit/stored-reply.js";
