@@ -72,6 +72,7 @@ describe.each(browserNames)("%s", (name) => {
     // The network returns. The page's node dies after it has stored a part of the backlog, and before the page knows that.
     relay.delayMs = 500;
     relay.heal();
+    relay.resetHalfOpen();
     await reloaded.evaluate(`dispatchEvent(new Event("online"))`);
     await until(async () => (await storedCards()).length > 10, "the backlog is being stored");
     relay.dropAnswers();

@@ -6,6 +6,8 @@ export class Relay {
   readonly address: string;
   readonly #server: net.Server;
   readonly #pairs = new Set<readonly [net.Socket, net.Socket]>();
+  /** Sockets whose other side has closed during a silence. */
+  readonly #halfOpen = new Set<net.Socket>();
   /** Where new connections go, as `host:port` or the path of a Unix socket. */
   target: string;
   #silent = false;
@@ -97,6 +99,12 @@ export class Relay {
     }
   }
 
+  /** `heal` leaves a connection hanging if its other side has closed meanwhile, as a node does when it's replaced. */
+  resetHalfOpen(): void {
+    for (const socket of this.#halfOpen) socket.destroy();
+    this.#halfOpen.clear();
+  }
+
   close(): void {
     this.#server.close();
     this.cut();
@@ -141,7 +149,8 @@ export class Relay {
       from.on("error", () => {});
       from.on("close", () => {
         this.#pairs.delete(pair);
-        if (!this.#silent) to.destroy();
+        if (this.#silent) this.#halfOpen.add(to);
+        else to.destroy();
       });
     }
   }
