@@ -102,6 +102,20 @@ describe("a channel with keep", () => {
     expect((await world.stored()).items).toEqual([1, 2, 3, 5, 6]);
   });
 
+  it("keeps a push that comes right after an offline renewToken(), or right before leave()", async () => {
+    const { world, tab, add, board, reload } = await workOffline();
+    void tab.client.renewToken();
+    void add(5);
+    await world.pass(6_000);
+    void add(6);
+    board.leave();
+    await world.pass(200);
+
+    await reload();
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([1, 2, 3, 5, 6]);
+  });
+
   it("sends the changes of a board that the page has left, and reports their refusals at the next visit", async () => {
     const { world, tab, board } = await workOffline();
     board.leave();

@@ -53,8 +53,10 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   #optimist: Handle | undefined;
   /** Whom `#view.identity` names, until the next sign-in. */
   #viewer: Owner | undefined;
-  /** Whether a sign-in is under way that the server may answer with another identity at any moment. */
-  #isSwitching = false;
+  /** Set from a sign-in until the kept state may return. `online`: the server may answer with another identity at any moment. */
+  #switching: "online" | "offline" | undefined;
+  /** Own actions whose identity isn't known yet. Later ones wait too, or the next page would run them without these. */
+  readonly #unnamed = new Set<Push>();
   #isSuspended = false;
   /** Of the pushes that were marked last. */
   #firstMarked: Push | undefined;
@@ -88,15 +90,21 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 
   added(push: Push): void {
     const { room, params } = this.#topic;
-    this.#entries.set(push, {
+    const isInKeptState = room.isKept || this.#switching === "offline";
+    const entry: Entry = {
       isOwn: true,
       row: undefined,
-      identity: room.isKept ? this.#view.identity : undefined,
-    });
+      identity: isInKeptState ? this.#view.identity : undefined,
+    };
+    this.#entries.set(push, entry);
 
-    // After a sign-in, the push learns its params in a microtask.
-    if (params.mayChange) queueMicrotask(() => this.#keep(push));
-    else this.#keep(push);
+    // After a sign-in, the push learns its params in a microtask. The journal writes in a later one.
+    if (params.mayChange) {
+      queueMicrotask(() => {
+        if (entry.row) entry.row.action = { ...entry.row.action, params: hashOfParams(push.paramsKey) };
+      });
+    }
+    this.#keep(push);
   }
 
   admit(push: Push): boolean | ServerReply {
@@ -161,6 +169,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   settled(push: Push, settlement: Settlement, isFromRoom: boolean): Settlement {
     const entry = this.#entries.get(push);
     if (entry === undefined) return settlement;
+    this.#unnamed.delete(push);
     this.#entries.delete(push);
 
     const { row, isOwn } = entry;
@@ -197,6 +206,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   dropped(push: Push, isReplaced: boolean): void {
     const row = this.#entries.get(push)?.row;
     this.#entries.delete(push);
+    this.#unnamed.delete(push);
     if (row !== undefined) this.#journal.drop(row, isReplaced);
   }
 
@@ -218,7 +228,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
 
     this.#view.follow(this.#user.identity);
     this.#viewer = this.#user.socket.user.owner;
-    this.#isSwitching = false;
+    this.#switching = undefined;
     this.#journal.stateChanged();
   }
 
@@ -227,7 +237,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     const { connection } = this.#user.socket;
     if (!this.#user.isRefused) this.#view.kept ??= this.#view.snapshot(this.#entries.keys());
 
-    this.#isSwitching = true;
+    this.#switching = connection.isOpen ? "online" : "offline";
     // Later, because it reads the params, on which an effect that calls `renewToken()` must not come to depend.
     if (!connection.isOpen) queueMicrotask(() => this.wentOffline());
   }
@@ -259,7 +269,11 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     if (!this.#user.isCurrent || this.#last !== undefined) return;
 
     if (kept !== undefined && hello !== undefined && !isSameIdentity(kept.identity, hello)) this.eraseState();
-    if (!this.#isSwitching && this.#view.showIfMissing()) this.#showChanges([...this.#entries.keys()]);
+    if (this.#topic.room.isKept && this.#view.hasOtherParams) {
+      this.#topic.room.clear();
+      this.#topic.announceClear();
+    }
+    if (!this.#switching && this.#view.showIfMissing()) this.#showChanges([...this.#entries.keys()]);
 
     for (const [push, { row }] of [...this.#entries]) {
       if (row === undefined) this.#keep(push);
@@ -269,7 +283,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   }
 
   wentOffline(): void {
-    this.#isSwitching = false;
+    this.#switching = undefined;
     this.review();
   }
 
@@ -382,16 +396,17 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
       entry?.identity ?? named ?? (!owner.hello && owner === this.#viewer && this.#view.identity);
     const { terms } = this.#view;
     const isNew = transmissions === 0 && this.#user.isCurrent && this.#last === undefined;
-    if (
-      !entry ||
-      entry.row ||
-      !identity ||
-      !isNew ||
-      typeof payload !== "string" ||
-      !terms?.actions.includes(event)
-    )
+    if (!entry || entry.row || !isNew || typeof payload !== "string" || !terms?.actions.includes(event))
       return;
 
+    for (const earlier of this.#unnamed) {
+      if (earlier.transmissions === 0) break;
+      this.#unnamed.delete(earlier);
+    }
+    const [first] = this.#unnamed.add(push);
+    if (!identity || first !== push) return;
+
+    this.#unnamed.delete(push);
     push.isKept = true;
     push.calledAtMs = this.#user.nextTimeMs();
     const action: KeptAction = {
@@ -467,7 +482,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     if (state !== undefined && isShown) this.#view.offer(state, socket.user.owner.hello);
     // The topic may have been opened in the middle of a sign-in.
     if (socket.user.owner.hello || !socket.user.hello) this.#viewer ??= socket.user.owner;
-    else if (this.isLoading && !socket.error) this.#isSwitching = true;
+    else if (this.isLoading && !socket.error) this.#switching = "online";
 
     // Those of a newer page wait for one.
     const pageVersion = queue.pageVersion(this.#view.terms?.route) ?? Number.POSITIVE_INFINITY;

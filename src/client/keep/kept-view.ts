@@ -54,12 +54,16 @@ export class KeptView {
     queue.see(route, version);
   }
 
+  /** Whether a sign-in has come with other params than those of the kept state. */
+  get hasOtherParams(): boolean {
+    const { params } = this.#topic;
+    return params.mayChange && (params.haveChanged || hashOfParams(params.latestKey) !== this.kept?.params);
+  }
+
   /** Returns whether it has shown the kept state. */
   showIfMissing(): boolean {
-    const { room, params } = this.#topic;
-    if (this.kept === undefined || room.hasState) return false;
-    if (params.mayChange && (params.haveChanged || hashOfParams(params.latestKey) !== this.kept.params))
-      return false;
+    const { room } = this.#topic;
+    if (this.kept === undefined || room.hasState || this.hasOtherParams) return false;
 
     const { state, revision, epoch } = this.kept;
     room.showKept({ state: JSON.parse(state), version: revision, epoch });
