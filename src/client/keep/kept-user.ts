@@ -105,7 +105,7 @@ export class KeptUser {
       };
 
     this.fail(
-      "nothing tells whose the data is: set the socket's `user` and `identity` options, and the client's `user`",
+      "the data's owner is unknown: set the socket's `user` and `identity` options, and the client's `user`",
     );
     return undefined;
   }
@@ -162,7 +162,7 @@ export class KeptUser {
 
   failInDatabase(cause: unknown): void {
     this.hasDatabase = false;
-    this.fail(`${cause}. Unsaved changes end with this page`, cause);
+    this.fail(`${cause}. Unsaved changes will be lost when this page closes`, cause);
   }
 
   #followUser(): void {
