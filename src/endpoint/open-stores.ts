@@ -12,8 +12,11 @@ import { resultWithin } from "../shared/settles-within.js";
 
 const CLAIM_REQUEST_MS = 5_000;
 
-/** How long a node that can do without its store waits for the claim. */
-const CLAIM_LOOK_MS = 2_000;
+/**
+ * How long a node that can do without its store waits for the claim. That includes loading the store's package, which takes seconds on a
+ * busy machine. The built-in stores give up a silent server sooner.
+ */
+const CLAIM_LOOK_MS = 15_000;
 
 /** Rooms or history. */
 export interface StoreUser {
@@ -64,12 +67,10 @@ export function identifyStore(
 export function claimLook(
   store: Store,
   claim: StoreClaim,
-  { clock, logger }: Pick<StoreContext, "clock" | "logger">,
+  context: Pick<StoreContext, "clock" | "logger">,
 ): StoreUser {
-  async function read(): Promise<void> {
-    const rooms = await store.rooms({ clock, logger, logMs: LOG_MS });
-    await claim.read(withTimeouts(rooms, clock, CLAIM_LOOK_MS)).finally(() => rooms.close());
-  }
+  const { clock, logger } = context;
+  const read = (): Promise<void> => withRooms(store, context, (rooms) => claim.read(rooms));
 
   return {
     async openStore() {

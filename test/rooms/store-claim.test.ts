@@ -6,7 +6,7 @@ import { Ids } from "../../src/rooms/room-context.js";
 import { releaseClaim } from "../../src/rooms/storage/store-claim.js";
 import { systemRandom } from "../../src/system/random.js";
 import { jsonVerifier } from "../support/auth/json-tokens.js";
-import { pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
+import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
 const [OLD = "", NEW = "", OTHER = ""] = ["old", "new", "other"].map(
@@ -59,6 +59,17 @@ const kinds: Record<string, () => Options> = {
     store: { name: "shared", rooms: (host) => cluster().store.rooms(host), history: async () => undefined },
   }),
 };
+
+it.each(Object.entries({ ...kinds, "neither of them": () => ({ sockets: { "/socket": socket() } }) }))(
+  "refuses a node with %s that is slow to load the store's package",
+  async (_kind, options) => {
+    await stop(await start([OLD]));
+
+    const { store } = cluster();
+    cluster().store = { ...store, rooms: (host) => delay(2_500).then(() => store.rooms(host)) };
+    expect(await canStart([OTHER], options())).toBe(false);
+  },
+);
 
 describe.each(Object.entries(kinds))("a cluster with %s", (_kind, options) => {
   it.each(["runs", "has stopped", "has crashed"])("keeps other nodes out while it %s", async (state) => {
