@@ -120,6 +120,7 @@ export type {
   RoomPage,
   RoomPageOptions,
   RoomSummary,
+  SaveChoice,
   SetStateOptions,
   StoredRooms,
 } from "./rooms/admin/stored-rooms-types.js";
@@ -139,6 +140,7 @@ export type {
   Room,
   RoomHandle,
   RoomTypes,
+  Save,
   StateOptions,
   Task,
   TaskOptions,

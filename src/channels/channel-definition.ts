@@ -9,6 +9,7 @@ import type {
   MemberRoom,
   RetryOptions,
   RoomTypes,
+  Save,
   StateOptions,
   Task,
   TaskOptions,
@@ -34,11 +35,13 @@ import {
   defineRoom,
   type MemberCallback,
   type RoomDefinition,
+  SAVE_TASK,
   type UntypedRoom,
   type UntypedTask,
   withAction,
   withEnter,
   withLeave,
+  withSave,
   withTask,
   withTimer,
 } from "./room-definition.js";
@@ -525,6 +528,21 @@ export interface Channel<
   task(name: string, run: (task: TaskOf<Stateful, Sends, Assigns>) => Promise<unknown>): this;
 
   /**
+   * Writes the state to your database, about a second after each change. Saves run one at a time, and are retried until they succeed.
+   * The room doesn't expire while it's unsaved. See docs/room-database.md.
+   *
+   * @example
+   * ```ts
+   * poll.save(async ({ topic, state, revision, signal }) => {
+   *   const body = JSON.stringify({ state, revision });
+   *   const response = await fetch(`https://example.com/${topic}`, { method: "PUT", body, signal });
+   *   if (!response.ok) throw new Error(`not saved: ${response.status}`);
+   * });
+   * ```
+   */
+  save(run: (save: Save<StateOf<Stateful>>) => PromiseLike<unknown>): this;
+
+  /**
    * Changes the room as an action does when a task or timer has failed for good, for example to show an error.
    *
    * @example
@@ -741,6 +759,14 @@ class ChannelBuilder {
   task(name: string, ...rest: OptionsAnd<TaskOptions, (task: UntypedTask) => unknown>): ChannelBuilder {
     const call = `task(${JSON.stringify(name)})`;
     return this.#withRoom(withTask(this.#room(call), name, ...withOptions(call, rest)));
+  }
+
+  save(run: (save: Save<Json>) => unknown, extra?: unknown): ChannelBuilder {
+    const room = this.#room("save");
+    if (room.save !== undefined) throw calledTwice("save");
+
+    const save = { task: SAVE_TASK, delayMs: 1_000, merges: false, run: requireHandler("save", run, extra) };
+    return this.#withRoom(withSave(room, save));
   }
 
   givenUp(run: NonNullable<RoomDefinition["givenUp"]>, extra?: unknown): ChannelBuilder {

@@ -8,6 +8,7 @@ import type {
   Member,
   MemberRoom,
   RetryOptions,
+  Save,
   StateOptions,
   Task,
   TaskOptions,
@@ -34,6 +35,26 @@ export interface ActionDefinition {
   readonly isPublic: boolean;
 }
 
+/** The task that runs after each change of the state. */
+export interface SaveDefinition {
+  readonly task: string;
+  /** The time from the first unsaved change until the task starts. */
+  readonly delayMs: number;
+  /** Whether it merges the state into what is stored, so that an old state does no harm. */
+  readonly merges: boolean;
+  readonly run: (save: Save<Json>) => unknown;
+  /** Starts an attempt once the node has room for it. Its time limit begins only then. Default: at once. */
+  readonly inTurn?: (state: Json, attempt: () => Promise<void>) => Promise<void>;
+}
+
+/** The name of the task behind `.save(…)`. */
+export const SAVE_TASK = "save";
+
+/** Runs one attempt at a save. The task of a save gets it as its second argument, and no other task gets one. */
+export type SaveAttempt = (task: UntypedTask) => Promise<void>;
+
+export type TaskCallback = (task: UntypedTask, save?: SaveAttempt) => unknown;
+
 /** The callbacks of a channel with state, without their types, which were checked at the definition. */
 export interface RoomDefinition {
   readonly initialState: (topic: string) => unknown;
@@ -55,7 +76,8 @@ export interface RoomDefinition {
   readonly secretField: string | undefined;
   readonly actions: ReadonlyMap<string, ActionDefinition>;
   readonly timers: ReadonlyMap<string, (room: UntypedRoom, key: string) => unknown>;
-  readonly tasks: ReadonlyMap<string, (task: UntypedTask) => unknown>;
+  readonly tasks: ReadonlyMap<string, TaskCallback>;
+  readonly save: SaveDefinition | undefined;
   /** The names of the tasks with `blocksLoad: false`. */
   readonly nonBlockingTasks: ReadonlySet<string>;
   /** By the name of a timer or task. */
@@ -100,6 +122,7 @@ export function defineRoom(
     actions: new Map(),
     timers: new Map(),
     tasks: new Map(),
+    save: undefined,
     nonBlockingTasks: new Set(),
     retryMs: new Map(),
   };
@@ -127,7 +150,7 @@ export function withTask(
   room: RoomDefinition,
   name: string,
   options: TaskOptions,
-  run: (task: UntypedTask) => unknown,
+  run: TaskCallback,
 ): RoomDefinition {
   requireNewJob(room, name);
 
@@ -138,6 +161,11 @@ export function withTask(
     nonBlockingTasks: blocksLoad ? room.nonBlockingTasks : new Set(room.nonBlockingTasks).add(name),
     retryMs: new Map(room.retryMs).set(name, retryMs),
   };
+}
+
+export function withSave(room: RoomDefinition, save: SaveDefinition): RoomDefinition {
+  const untilSaved = { retryMs: Number.POSITIVE_INFINITY };
+  return { ...withTask(room, save.task, untilSaved, (task, attempt) => attempt?.(task)), save };
 }
 
 export function withEnter(room: RoomDefinition, enter: MemberCallback): RoomDefinition {

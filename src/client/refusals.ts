@@ -36,6 +36,7 @@ export function isTemporary(reply: ServerReply): boolean {
     case "token_unavailable":
     case "nodes_have_no_common_store":
     case "room_needs_a_newer_release":
+    case "room_restored":
       return true;
     default:
       return isOutage(reply) || retryAfterMsOf(reply) !== undefined;

@@ -176,6 +176,11 @@ function roomMetrics({ rooms }: EndpointCore): readonly Metric[] {
       samplesOf("given_up_total"),
     ),
     counter(
+      "simurgh_rooms_save_failures_total",
+      "Attempts to save a room that failed.",
+      samplesOf("save_failures_total"),
+    ),
+    counter(
       "simurgh_rooms_commits_total",
       "Room writes that the store accepted.",
       samplesOf("commits_total"),

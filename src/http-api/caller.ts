@@ -23,6 +23,7 @@ const operatorActions = [
   "rooms/set",
   "rooms/erase",
   "rooms/retry",
+  "rooms/resolve",
 ] as const;
 
 export type OperatorAction = (typeof operatorActions)[number];

@@ -4,6 +4,7 @@ import { requireExactJson } from "../rooms/admin/exact-json.js";
 import { exportPage } from "../rooms/admin/export.js";
 import { NO_ROOMS_LINE } from "../rooms/admin/export-format.js";
 import { invalidInput, requireText, requireWhole } from "../rooms/admin/input-checks.js";
+import { requireSaveChoice } from "../rooms/admin/resolve-saves.js";
 import { roomNotFound } from "../rooms/admin/set-state.js";
 import { adminHostOf, storedRoomsOf } from "../rooms/admin/stored-rooms.js";
 import type { StoredRooms } from "../rooms/admin/stored-rooms-types.js";
@@ -33,6 +34,7 @@ export const operatorRoutes: Readonly<Record<OperatorAction, Route>> = {
   "rooms/set": { ...route("POST", set), ...LARGE },
   "rooms/erase": route("POST", erase),
   "rooms/retry": route("POST", retry),
+  "rooms/resolve": route("POST", resolve),
 };
 
 function route(method: Route["method"], run: (call: Call, rooms: StoredRooms) => Promise<HttpAnswer>): Route {
@@ -117,6 +119,14 @@ async function retry(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {
     key: key === undefined ? undefined : requireText("key", key),
   };
   return json(200, await rooms.retry(allowed(call, requireText("pattern", pattern)), options));
+}
+
+async function resolve(call: Call, rooms: StoredRooms): Promise<HttpAnswer> {
+  const { pattern, choice } = objectBody(call);
+  return json(
+    200,
+    await rooms.resolve(allowed(call, requireText("pattern", pattern)), requireSaveChoice(choice)),
+  );
 }
 
 function patternOf(call: Call): string {

@@ -9,6 +9,7 @@ export const failures = {
   outdatedNode: new Refusal("room needs a newer release"),
   busy: new Refusal("room busy"),
   storeFull: new Refusal("store full"),
+  restored: new Refusal("room restored"),
   ended: new Refusal("room ended"),
   notFound: new Refusal("room not found"),
   exists: new Refusal("room exists"),
@@ -41,6 +42,7 @@ const unavailableCodes = new Set(
     failures.outdatedNode,
     failures.busy,
     failures.storeFull,
+    failures.restored,
   ].map(({ code }) => code),
 );
 

@@ -11,6 +11,7 @@ import { MemberConnections } from "./members/member-connections.js";
 import { OpenRoom } from "./open-room.js";
 import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
+import { saveWorkAtMs } from "./saves/save-mark.js";
 
 /** How long a room that nothing uses stays open on this node. */
 const UNUSED_MS = 10_000;
@@ -185,6 +186,7 @@ export class RoomMaintenance {
     if (tasks.size > 0 || this.room.countReplies() >= STANDBY_FROM_REPLIES) return false;
 
     if (record?.status !== "open") return clients.size === 0;
+    if (definition.save !== undefined && saveWorkAtMs(record, this.room.writer) !== undefined) return false;
     return !record.jobs.some(({ name }) => definition.tasks.has(name));
   }
 
@@ -264,7 +266,7 @@ export class RoomMaintenance {
     const { room } = this;
     const isHeld = this.#holdsEnd && room.clients.size > 0;
     const record = isHeld && room.record ? { ...room.record, expiresAtMs: null } : room.record;
-    if (record === undefined || dueAtOf(record) === undefined) {
+    if (record === undefined || (dueAtOf(record) === undefined && room.definition.save === undefined)) {
       this.#alarm.set(undefined);
       return;
     }

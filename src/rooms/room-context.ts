@@ -20,6 +20,7 @@ export class RoomCounters {
   late_timers_total = 0;
   /** Failed jobs: timers and tasks that have used up their retries. */
   given_up_total = 0;
+  save_failures_total = 0;
   store_errors_total = 0;
   /** Rooms whose clients were told that they have missed something. */
   losses_total = 0;

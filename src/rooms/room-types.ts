@@ -175,6 +175,20 @@ export interface Task<State, Sends, Changed = Room<State, Sends>> {
   update(change: (room: Changed) => HandlerResult): Promise<void>;
 }
 
+/** What `.save(…)` is asked to write. */
+export interface Save<State> {
+  readonly topic: string;
+  /** The latest state, without `view`. */
+  readonly state: State;
+  /**
+   * Higher for each later state of the topic, also in its next room. Store it as a `bigint`, and ignore a save unless its revision is
+   * higher than the stored one.
+   */
+  readonly revision: number;
+  /** Aborts after a minute, and when another save takes over, for example because this node stops. */
+  readonly signal: AbortSignal;
+}
+
 /** Options of `.state(…)`. */
 export interface StateOptions<State> {
   /** The version of the state's shape. Raise it, and add `migrate`, when stored states no longer fit the code. Default: 1. */

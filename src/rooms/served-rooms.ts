@@ -14,7 +14,7 @@ import { RoomMaintenance } from "./maintenance.js";
 import { LostProcesses } from "./members/lost-processes.js";
 import type { OpenRoom } from "./open-room.js";
 import type { Forwardable } from "./operations.js";
-import { keepClusterLease, type RoomHost } from "./room-host.js";
+import { keepClusterLease, type RoomHost, watchRestores } from "./room-host.js";
 import type { RoomRoutes } from "./room-routes.js";
 
 /** No more due rooms are opened while this many are waiting for the store, as after an outage of all nodes. */
@@ -204,6 +204,7 @@ export class ServedRooms implements Watched, RequestListener, RoomUser {
       .catch(onFailure);
     roomsWithMembers.removeIfUnused().catch(onFailure);
     void keepClusterLease(this.host);
+    void watchRestores(this.host);
     lostProcesses.tick();
     void watch.round();
   }

@@ -21,11 +21,9 @@ export interface StoredUpdates {
 export interface DocumentState extends StoredUpdates {
   /** What can still be added or deleted before the next compaction. */
   bytesLeft: number;
-  /** The edits that the option `save` has not saved yet. */
+  /** Counts the edits. Only 0.7 reads this and the next two fields, to plan its saves during a deploy. */
   unsavedEdits: number;
-  /** Whether the timer or the task of `save` is under way. */
   isSaving: boolean;
-  /** When `isSaving` was set. Missing in a room of 0.5. */
   savingSinceMs?: number;
   /** When the deleted content is removed. Missing if none is due. */
   purgeAtMs?: number;

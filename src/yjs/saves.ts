@@ -1,6 +1,9 @@
-/** The option `save` of a document: an edit sets a timer, which starts a task. */
+/** The option `save` of a document. It runs like `.save(…)`, but a copy of a document needs memory, and merging it is always safe. */
 
-import type { Room, Task } from "../rooms/room-types.js";
+import { channelWith } from "../channels/channel-definition.js";
+import { type RoomDefinition, withSave } from "../channels/room-definition.js";
+import { DOCUMENT_SAVE_TASK } from "../rooms/saves/save-mark.js";
+import type { Json } from "../shared/json.js";
 import type { DocumentState, StoredChannel } from "./document-state.js";
 import { docOf } from "./protocol.js";
 import { withMemory } from "./save-memory.js";
@@ -9,52 +12,37 @@ import type { DocumentOptions } from "./with-document.js";
 /** The time from the first unsaved edit until `save` is called. */
 const SAVE_AFTER_MS = 2_000;
 
-/**
- * After this time, an edit starts a new save, because the previous one may have hung or been given up. `givenUp` would report the second
- * case, but a channel has only one such callback, and the application may need it.
- */
-const SAVE_MS_MAX = 60_000;
-
-const names = { timer: "doc_save_due", task: "doc_save", lastTask: "doc_last_save" } as const;
-
 const untilSaved = { retryMs: Number.POSITIVE_INFINITY };
 
-/** Adds the timer and the tasks even without `save`, because a room may have them from an earlier deploy. */
-export function withSaves(channel: StoredChannel, { save, idleMs }: DocumentOptions): StoredChannel {
-  const saveCopy = ({ topic, state, signal }: Task<DocumentState, object>): Promise<unknown> =>
-    withMemory(state.heapBytes ?? 0, async () => {
-      signal.throwIfAborted();
-      await save?.(topic, docOf(state));
-    });
+/** Knows all jobs even without `save`, because a stored room may have them. */
+export function withSaves(channel: StoredChannel, { save }: DocumentOptions): StoredChannel {
+  const saveCopy = async (topic: string, state: DocumentState): Promise<unknown> =>
+    save?.(topic, docOf(state));
 
-  const saving = channel
-    .timer(names.timer, untilSaved, (room) => room.start(names.task))
-    .task(names.lastTask, untilSaved, saveCopy)
-    .task(names.task, untilSaved, async (task) => {
-      await saveCopy(task);
+  // A room with this timer has no mark of its saves, so the commit that fires it plans one.
+  const withStoredJobs = channel
+    .timer("doc_save_due", () => {})
+    .task("doc_last_save", untilSaved, ({ topic, state }) =>
+      inTurn(state, async () => void (await saveCopy(topic, state))),
+    );
+  if (save === undefined) return withStoredJobs.task(DOCUMENT_SAVE_TASK, async () => {});
 
-      await task.update((room) => {
-        room.state.isSaving = false;
-        if (save === undefined) return;
-
-        room.state.unsavedEdits -= task.state.unsavedEdits;
-        if (room.state.unsavedEdits > 0) scheduleSave(room);
-      });
-    });
-  if (save === undefined || idleMs === undefined) return saving;
-
-  // A room with a timer or a task is not idle. So these edits are older than the option `save`, or their save was given up.
-  return saving.idle((room) => {
-    if (room.state.unsavedEdits > 0) room.start(names.lastTask);
+  const { callbacks } = withStoredJobs;
+  // The channel has state.
+  const room = withSave(callbacks.room as RoomDefinition, {
+    task: DOCUMENT_SAVE_TASK,
+    delayMs: SAVE_AFTER_MS,
+    merges: true,
+    run: ({ topic, state }) => saveCopy(topic, asDocument(state)),
+    inTurn: (state, attempt) => inTurn(asDocument(state), attempt),
   });
+  return channelWith({ ...callbacks, room }) as unknown as StoredChannel; // Only the save is new.
 }
 
-/** Does nothing while a save is under way, so that saves do not pile up. */
-export function scheduleSave(room: Room<DocumentState, object>): void {
-  const { isSaving, savingSinceMs = 0 } = room.state;
-  if (isSaving && room.now < savingSinceMs + SAVE_MS_MAX) return;
+function inTurn({ heapBytes = 0 }: DocumentState, attempt: () => Promise<void>): Promise<void> {
+  return withMemory(heapBytes, attempt);
+}
 
-  room.state.isSaving = true;
-  room.state.savingSinceMs = room.now;
-  room.after(SAVE_AFTER_MS, names.timer);
+function asDocument(state: Json): DocumentState {
+  return state as unknown as DocumentState; // The room is that of a document.
 }

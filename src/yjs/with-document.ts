@@ -16,7 +16,7 @@ import { checkUpdate } from "./check-update.js";
 import { type DocumentState, hasDeletedContent, type StoredUpdates, stateOf } from "./document-state.js";
 import { docOf, events, READ_ONLY } from "./protocol.js";
 import { noteEdit, schedulePurge, withPurges } from "./purges.js";
-import { scheduleSave, withSaves } from "./saves.js";
+import { withSaves } from "./saves.js";
 import { actions, appendEdit, type Edit, storeUpdate } from "./updates.js";
 
 type Loaded = Y.Doc | Uint8Array | Reply | null | undefined;
@@ -73,7 +73,7 @@ export function withDocument<
   checkOptionsOf("withDocument()", options, { load: true, save: true, idleMs: true });
 
   const { callbacks } = channel;
-  const { load, save, idleMs } = options;
+  const { load, idleMs } = options;
   if (Y.decodeUpdate === undefined) throw tooOld("yjs");
   if (callbacks.join === undefined) throw invalid("withDocument needs a channel with join");
   if (callbacks.room !== undefined)
@@ -99,11 +99,7 @@ export function withDocument<
 
   const document: AnyChannel = withSaves(withPurges(stored), options)
     .view(({ merged, updates }) => ({ merged, updates }))
-    .internalAction(actions.append, (room, payload: unknown) => {
-      const refusal = appendEdit(room, payload as Edit); // Only `storeUpdate` calls this action.
-      if (save !== undefined) scheduleSave(room);
-      return refusal;
-    })
+    .internalAction(actions.append, (room, payload: unknown) => appendEdit(room, payload as Edit)) // Only `storeUpdate` calls it.
     // The call creates the room. One that 0.5 has written can have deleted content without a timer.
     .internalAction(actions.open, (room) => {
       if (hasDeletedContent(room.state)) schedulePurge(room);

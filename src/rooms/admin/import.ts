@@ -4,6 +4,7 @@ import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { boundaryOf, followsAfter } from "../commit/history-id.js";
 import { isLastRecord } from "../instances.js";
 import { ROOM_FORMAT, silentCommit } from "../record.js";
+import { NO_RESTORES, readRestores } from "../saves/restore-watch.js";
 import { DamagedRoom } from "../storage/damaged-room.js";
 import { markEnded } from "../storage/ended-rooms.js";
 import { listFinalTaskRoom } from "../storage/final-task-lists.js";
@@ -13,6 +14,7 @@ import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { type ImportedRoom, parseLine } from "./export-format.js";
 import { invalidInput, requirePattern } from "./input-checks.js";
 import { commitAsOperator, firstRecord, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
+import { markOfBackup, markOfChosen } from "./resolve-saves.js";
 import { storeRevocations } from "./revocations.js";
 import { ROOMS_AT_ONCE } from "./room-pages.js";
 import { linesOf, textOf } from "./saved-text.js";
@@ -39,6 +41,7 @@ export class Import {
   /** The rooms that are written next, by name. */
   readonly #batch = new Map<string, { readonly line: number; readonly room: ImportedRoom }>();
   #hasText = false;
+  #restores = NO_RESTORES;
 
   constructor(host: AdminHost, options: ImportOptions) {
     this.#host = host;
@@ -51,6 +54,7 @@ export class Import {
     const offsetMs = (await nowMsOf(this.#host)) - clock.monotonic();
     const nowMs = (): number => Math.floor(offsetMs + clock.monotonic());
     let line = 0;
+    this.#restores = await readRestores(this.#host.store);
 
     for await (const bytes of linesOf(input)) {
       line++;
@@ -138,7 +142,13 @@ export class Import {
       if (base !== undefined && !replace) return undefined;
 
       if (base !== undefined) await this.#keepRemains(name, base);
-      return { ...firstRecord(next, nowMs), ...content, ...afterEnd(base), expiresAtMs };
+
+      // The last state of an ended room replaces nothing, so nobody has chosen it over the application's tables.
+      const isChosen = replace && name === topic;
+      const saves = isChosen
+        ? markOfChosen(name, base, this.#restores, nowMs)
+        : markOfBackup(name, this.#restores, nowMs);
+      return { ...firstRecord(next, nowMs), ...content, ...afterEnd(base), expiresAtMs, saves };
     });
 
     await listFinalTaskRoom(host.store, name, host.ids);

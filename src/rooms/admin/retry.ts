@@ -1,13 +1,9 @@
-import { plainMessageOf, SimurghError } from "../../shared/errors.js";
 import { idOf, waitingJob } from "../jobs/attempts.js";
 import { isExpired } from "../jobs/failed-jobs.js";
 import type { FailedJob } from "../record.js";
-import { DamagedRoom } from "../storage/damaged-room.js";
-import { type AdminHost, nowMsOf } from "./admin-host.js";
-import { requirePattern, requireTopic } from "./input-checks.js";
+import type { AdminHost } from "./admin-host.js";
 import { commitAsOperator } from "./operator-commit.js";
-import { finalTaskNames, matchingNames, PAGE_MAX } from "./room-names.js";
-import { ROOMS_AT_ONCE } from "./room-pages.js";
+import { countInRooms } from "./room-walk.js";
 import type { RetryJobsOptions } from "./stored-rooms-types.js";
 
 export async function retryJobs(
@@ -15,42 +11,8 @@ export async function retryJobs(
   pattern: string,
   options: RetryJobsOptions,
 ): Promise<{ retried: number }> {
-  let retried = 0;
-  let damage: DamagedRoom | undefined;
-
-  // A damaged room must not hold up the rooms after it.
-  const postponeDamage = (cause: unknown): number => {
-    if (!(cause instanceof DamagedRoom)) throw cause;
-    damage = cause;
-    return 0;
-  };
-
-  for await (const names of pagesOf(host, requirePattern(pattern))) {
-    while (names.length > 0) {
-      const nowMs = await nowMsOf(host);
-      const retries = names
-        .splice(0, ROOMS_AT_ONCE)
-        .map((name) => retryIn(host, name, options, nowMs).catch(postponeDamage));
-      for (const count of await Promise.all(retries)) retried += count;
-    }
-  }
-
-  if (damage === undefined) return { retried };
-  throw new SimurghError(damage.code, `started again: ${retried}, but ${plainMessageOf(damage)}`);
-}
-
-async function* pagesOf({ store }: AdminHost, pattern: string): AsyncIterable<string[]> {
-  if (!pattern.endsWith("*")) {
-    yield [requireTopic(pattern), ...(await finalTaskNames(store, pattern))];
-    return;
-  }
-
-  let cursor: string | undefined;
-  do {
-    const page = await matchingNames(store, pattern, { cursor, limit: PAGE_MAX });
-    yield [...page.names];
-    cursor = page.cursor;
-  } while (cursor !== undefined);
+  const retry = (room: string, nowMs: number): Promise<number> => retryIn(host, room, options, nowMs);
+  return { retried: await countInRooms(host, pattern, "started again", retry) };
 }
 
 async function retryIn(

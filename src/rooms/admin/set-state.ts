@@ -1,9 +1,11 @@
 import { SimurghError } from "../../shared/errors.js";
 import { headOf, ROOM_FORMAT } from "../record.js";
+import { readRestores } from "../saves/restore-watch.js";
 import { RoomStorage } from "../storage/room-storage.js";
 import { type AdminHost, nowMsOf } from "./admin-host.js";
 import { requireState, requireWhole } from "./input-checks.js";
 import { commitAsOperator } from "./operator-commit.js";
+import { markOfChosen } from "./resolve-saves.js";
 import type { SetStateOptions } from "./stored-rooms-types.js";
 
 export async function setState(
@@ -17,6 +19,7 @@ export async function setState(
   if (ifRevision !== undefined) requireWhole("ifRevision", ifRevision);
 
   const nowMs = await nowMsOf(host);
+  const restores = await readRestores(host.store);
   const { record } = await commitAsOperator(host, topic, async (base, { version, tag }) => {
     if (base?.status !== "open") return undefined;
     if (ifRevision !== undefined && base.revision !== ifRevision)
@@ -33,6 +36,7 @@ export async function setState(
       revision: version,
       committedAtMs: base.committedAtMs + passedMs,
       expiresAtMs: base.expiresAtMs === null ? null : base.expiresAtMs + passedMs,
+      saves: markOfChosen(topic, base, restores, nowMs),
     };
   });
   if (record === undefined) throw roomNotFound(topic);

@@ -27,7 +27,15 @@ export interface StoredRooms {
   eraseIdle(pattern: string, options: RoomPageOptions & { readonly idleForMs: number }): Promise<RoomPage>;
   /** Restarts the failed jobs of the matching rooms: the timers and tasks with the status `given up`. */
   retry(pattern: string, options?: RetryJobsOptions): Promise<{ readonly retried: number }>;
+  /** Decides for the matching rooms whose save can't go on by itself, and leaves the others as they are. */
+  resolve(pattern: string, choice: SaveChoice): Promise<{ readonly resolved: number }>;
 }
+
+/**
+ * For a restored room, `reload` drops it, so that it loads again, and `overwrite` saves it over the application's tables. `give-up` stops
+ * retrying a save that has failed.
+ */
+export type SaveChoice = "reload" | "overwrite" | "give-up";
 
 /** Options of `storedRooms.list`. */
 export interface RoomPageOptions {

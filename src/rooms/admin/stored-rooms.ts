@@ -7,6 +7,7 @@ import { exportRooms } from "./export.js";
 import { eraseIdleRooms, listIdleRooms } from "./idle-rooms.js";
 import { Import } from "./import.js";
 import { requireTopic } from "./input-checks.js";
+import { requireSaveChoice, resolveSaves } from "./resolve-saves.js";
 import { retryJobs } from "./retry.js";
 import { setState } from "./set-state.js";
 import type { StoredRooms } from "./stored-rooms-types.js";
@@ -23,6 +24,7 @@ export function storedRooms(host: () => AdminHost): StoredRooms {
     erase: async (topic) => eraseTopic(host(), requireTopic(topic)),
     eraseIdle: async (pattern, options) => eraseIdleRooms(host(), pattern, { ...options }),
     retry: async (pattern, options = {}) => retryJobs(host(), pattern, options),
+    resolve: async (pattern, choice) => resolveSaves(host(), pattern, requireSaveChoice(choice)),
   };
 }
 

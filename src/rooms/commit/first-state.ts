@@ -17,8 +17,8 @@ import type { OperationQueue } from "./operation-queue.js";
 /** The longest time that a load may take. One that hangs must not keep its room from beginning for ever. */
 const LOAD_MS_MAX = 30_000;
 
-/** The first state while final tasks hold the load back. It's no answer: the operation stays in the queue. */
-export const AWAITS_FINAL_TASKS = new Refusal("room awaits final tasks");
+/** While final tasks hold the load back, or a restored room checks itself. It's no answer: the operation stays in the queue. */
+export const AWAITS_TASK = new Refusal("room awaits a task");
 
 /** Whether an initializer has ever returned a promise. Only a call shows that, unless it's an `async` function. */
 const returnsPromises = new WeakMap<RoomDefinition["initialState"], boolean>();
@@ -64,11 +64,13 @@ export class FirstState {
   get(): Json | Reply {
     if (this.#load.kind === "done") return this.#load.result;
 
-    const { initialState } = this.#definition;
+    const { initialState, save } = this.#definition;
     const isAsync = returnsPromises.get(initialState) ?? (isAsyncFunction(initialState) || undefined);
-    const gate = isAsync === false ? "unchecked" : this.#passGate();
+    // The saves of two rooms of a topic must not overlap, even if the second one loads nothing.
+    const mustWait = save !== undefined || isAsync;
+    const gate = mustWait === false ? "unchecked" : this.#passGate();
     if (gate === "checking") return failures.busy;
-    if (gate === "closed" && isAsync) return AWAITS_FINAL_TASKS;
+    if (gate === "closed" && mustWait) return AWAITS_TASK;
 
     const returned = initialState(this.#topic);
     returnsPromises.set(initialState, isAsync === true || isPromise(returned));

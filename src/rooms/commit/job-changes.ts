@@ -216,7 +216,9 @@ export class JobChanges {
     const lostAttempts = (job.lostAttempts ?? 0) + 1;
     const fields = { topic: this.#topic, name: job.name, lostAttempts };
 
-    if (lostAttempts >= LOST_ATTEMPTS_MAX) {
+    // Only an operator gives up a save. Its pauses keep growing instead.
+    const isSave = job.name === this.#writer.definition.save?.task;
+    if (lostAttempts >= LOST_ATTEMPTS_MAX && !isSave) {
       logger.error("task dropped, because its node has failed in each of its last attempts", {
         ...fields,
         fix: "check whether the task crashes the process, exhausts its memory or blocks it",

@@ -161,6 +161,7 @@ export class RoomChange implements UntypedRoom {
 
   start(task: string, key = ""): void {
     if (!this.#definition.tasks.has(task)) throw notDefined("task", task);
+    this.#refuseSave("start", task);
 
     this.#add("start", { name: task, key, dueAtMs: this.now, attempts: 0 });
   }
@@ -168,6 +169,7 @@ export class RoomChange implements UntypedRoom {
   cancel(name: string, key = ""): void {
     const { timers, tasks } = this.#definition;
     if (!timers.has(name) && !tasks.has(name)) throw notDefined("timer", name);
+    this.#refuseSave("cancel", name);
 
     this.#open("cancel").jobs.set(idOf({ name, key }), undefined);
   }
@@ -201,6 +203,13 @@ export class RoomChange implements UntypedRoom {
 
     const stored = { ...job, key: copyText(job.key) };
     this.#open(call).jobs.set(idOf(stored), stored);
+  }
+
+  #refuseSave(call: string, name: string): void {
+    if (name === this.#definition.save?.task)
+      throw new TypeError(
+        `room.${call} can't ${call} the save, which runs after each change: remove this call`,
+      );
   }
 
   #requireMembers(property: string): MembersDefinition {

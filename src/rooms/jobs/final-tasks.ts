@@ -4,7 +4,7 @@
  * reach them.
  */
 
-import type { RoomDefinition, UntypedTask } from "../../channels/room-definition.js";
+import type { RoomDefinition, SaveAttempt, UntypedTask } from "../../channels/room-definition.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Logger } from "../../shared/logger.js";
 import { type RoomRecord, silentCommit } from "../record.js";
@@ -39,10 +39,10 @@ export async function moveFinalTasks(topic: string, record: RoomRecord, host: Ro
 export function finalTasksDefinition(definition: RoomDefinition, logger: Logger): RoomDefinition {
   const tasks = [...definition.tasks].map(([name, run]) => {
     const isAwaited = !definition.nonBlockingTasks.has(name);
-    const runFinal = (task: UntypedTask): Promise<void> => {
+    const runFinal = (task: UntypedTask, save?: SaveAttempt): Promise<void> => {
       const topic = endedTopicOf(task.topic) ?? task.topic;
       const id = finalTaskIdOf(task.topic, { name, key: task.key });
-      const attempt = () => runFinalTask(name, run, topic, task, logger);
+      const attempt = () => runFinalTask(name, (final) => run(final, save), topic, task, logger);
 
       return isAwaited ? runAsFinalTask(id, attempt) : attempt();
     };

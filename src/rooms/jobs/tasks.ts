@@ -6,6 +6,7 @@ import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { RoomRecord, TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
+import { saveAttempt } from "../saves/save-attempt.js";
 import { isFailedClone, isNewerThanCode } from "../state/state.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import { HeldStates } from "./held-states.js";
@@ -17,6 +18,8 @@ interface Requests {
   update(operation: TaskUpdate): Promise<Reply>;
   /** The end of an attempt waits for the store, however long that is unreachable. */
   end(operation: TaskEnd): void;
+  /** False if the record may come from a restore, which can bring back a lease of this process. */
+  maySave(record: RoomRecord): boolean;
 }
 
 interface TaskHost extends Requests {
@@ -84,6 +87,9 @@ export class Tasks {
     for (const [lease, job] of own) {
       if (record === undefined || this.#attempts.has(lease)) continue;
 
+      const { save } = this.#host.definition;
+      if (job.name === save?.task && !save.merges && !this.#host.maySave(record)) continue;
+
       const state = new TaskState(this.#heldStates.hold(record), this.#context);
       const attempt = new Attempt(this.#host, this.#context, lease, job, state);
       this.#attempts.set(lease, attempt);
@@ -130,10 +136,14 @@ class Attempt {
     this.#needsCopies = callback !== undefined && context.taskBudget.needCopies.has(callback);
   }
 
+  get #isSave(): boolean {
+    return this.#job.name === this.#host.definition.save?.task;
+  }
+
   /** Never rejects. */
   async run(): Promise<void> {
     const { topic, definition } = this.#host;
-    const { name, key, attempts } = this.#job;
+    const { name, key, attempts, revision = 0 } = this.#job;
 
     // The clients hear of the commit that has started the task before they hear of the task.
     await undefined;
@@ -152,7 +162,8 @@ class Attempt {
         update: (change) => this.#update(change),
       };
       if (this.#needsCopies) await state.waitForCopy(task.signal);
-      await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task)));
+      const save = this.#isSave ? saveAttempt(definition, revision, this.#context.clock) : undefined;
+      await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task, save)));
       this.#batcher.end();
       await this.#lastUpdate;
       this.#end("done");
@@ -246,6 +257,7 @@ class Attempt {
 
     const { name, attempts } = this.#job;
     const { topic } = this.#host;
+    if (this.#isSave) this.#context.counters.save_failures_total++;
     reportCrash(this.#context, { kind: "task", cause }, { topic, name, attempt: attempts });
     this.#context.reportError(cause, { kind: "task", topic: endedTopicOf(topic) ?? topic, event: name });
 
