@@ -359,6 +359,28 @@ paths:
               schema: { type: object, required: [retried], properties: { retried: { type: integer } } }
         default: { $ref: "#/components/responses/Error" }
 
+  /rooms/resolve:
+    post:
+      operationId: resolveRooms
+      summary: Reloads or overwrites restored rooms, or gives up saves that have failed. Needs a key with the action rooms/resolve.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [pattern, choice]
+              properties:
+                pattern: { type: string }
+                choice: { type: string, enum: [reload, overwrite, give-up] }
+      responses:
+        "200":
+          description: Done
+          content:
+            application/json:
+              schema: { type: object, required: [resolved], properties: { resolved: { type: integer } } }
+        default: { $ref: "#/components/responses/Error" }
+
 components:
   securitySchemes:
     key: { type: http, scheme: bearer }

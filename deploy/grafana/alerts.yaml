@@ -86,6 +86,15 @@ groups:
           description: >-
             The nodes have reached rooms.tasksMax, or have no memory for more tasks.
             Look for tasks that hang. Otherwise add nodes, or raise the limit.
+      - alert: SimurghSavesFail
+        expr: sum(increase(simurgh_rooms_save_failures_total[3m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Rooms can't save to your database"
+          description: >-
+            The log has the topics and the errors. The saves are retried until they succeed.
+            After a restore, or for a save that can't succeed, run `simurgh rooms resolve`.
       - alert: SimurghWorkGivenUp
         expr: sum(increase(simurgh_rooms_given_up_total[15m])) > 0
         labels: { severity: critical }

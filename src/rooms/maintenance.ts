@@ -47,6 +47,7 @@ export class RoomMaintenance {
   readonly #using = new SingleFlight<Reply>();
   /** During a rest, ticks are too rare to postpone the idle end for the clients. So the end is held back until a client goes. */
   #holdsEnd = false;
+  #onNextAdvance: (() => void) | undefined = undefined;
 
   constructor(topic: string, route: RoomRoute, host: RoomHost) {
     const { clock, memory } = host.context;
@@ -64,6 +65,7 @@ export class RoomMaintenance {
       if (record?.status !== "open") this.#keepForClients();
       if (host.isStopping()) this.#tellSuccessors();
       this.#setAlarm();
+      this.#onNextAdvance?.();
     });
     this.memberConnections = route.definition.members && new MemberConnections(this.room, host);
     this.#alarm = new Alarm(clock, () => {
@@ -100,6 +102,13 @@ export class RoomMaintenance {
     // A write with an unknown outcome may have given this node a task, which it must find.
     const keptMs = room.isCurrent || room.record === undefined ? UNUSED_MS : ROOM_LEASE_MS;
     return clock.monotonic() - this.#usedAtMs > (memory.takesStates ? keptMs : LOOK_AHEAD_MS) + restMs();
+  }
+
+  /** Resolves when the room has its next record. It serves only the latest caller. */
+  nextAdvance(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onNextAdvance = resolve;
+    });
   }
 
   markUsed(): void {

@@ -18,6 +18,7 @@ const rejecting: readonly Reply[] = [
   failures.outdatedNode,
   failures.busy,
   failures.storeFull,
+  failures.restored,
 ];
 
 const UNAWAITED = "nobody awaits it";

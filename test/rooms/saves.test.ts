@@ -255,6 +255,7 @@ describe("a save that fails", () => {
 
   it("moves to another node when its own stops", async () => {
     table.before = () => (table.calls.length === 1 ? forEver() : delay(10));
+    cluster().storeName = "shared";
     const old = await cluster().start(board());
     await call(old, "add", "a");
     await pass(1_500);
@@ -327,6 +328,35 @@ describe("a save that fails", () => {
       await pass(3_000);
       expect([table.cardsOf(TOPIC), table.ignored]).toEqual([["b"], 1]);
     });
+  });
+});
+
+describe("a node that stops with the memory store", () => {
+  it.each([
+    ["waits for its save", "add", 0],
+    ["is being saved", "add", 1_200],
+    ["has just ended", "add_and_end", 0],
+  ])("first saves a room that %s", async (_name, action, waitMs) => {
+    table.before = () => delay(400);
+    const node = await cluster().start(board());
+    await call(node, "add", "a");
+    await pass(waitMs);
+    await call(node, action, "b");
+
+    await settled(node.endpoint.stop(), 3_000);
+    expect([table.cardsOf(TOPIC), node.log]).toEqual([["a", "b"], []]);
+  });
+
+  it.each([
+    ["fails", () => Promise.reject(new Error("no")), 500],
+    ["hangs", forEver, 5_500],
+  ])("says so if the save %s", async (_name, before, limitMs) => {
+    table.before = before;
+    const node = await cluster().start(board());
+    await call(node, "add", "a");
+
+    await settled(node.endpoint.stop(), limitMs);
+    expect(node.log.at(-1)).toMatch(/lost with the memory store.*"name":"save"/);
   });
 });
 

@@ -124,23 +124,23 @@ describe("editDocument", () => {
 });
 
 describe("save", () => {
-  it("starts anew with an edit after it has hung for a minute", async () => {
+  it("starts anew after it has hung for a minute", async () => {
     const saves: string[] = [];
     const save = (_topic: string, doc: Y.Doc) => saves.push(doc.getText().toString()) === 1 && forEver();
     const { edit } = await writerAt(await cluster().start(notes({ save })));
 
     await edit((text) => text.insert(0, "a"));
+    await pass(2_500);
     await passInLeaps(30_000);
     await edit((text) => text.insert(1, "b"));
-    await passInLeaps(31_000);
+    await passInLeaps(27_000);
     expect(saves).toEqual(["a"]);
 
-    await edit((text) => text.insert(2, "c"));
-    await pass(2_500);
-    expect(saves).toEqual(["a", "abc"]);
+    await pass(4_500);
+    expect(saves).toEqual(["a", "ab"]);
   });
 
-  slowTest("runs again with the next edit after its task was given up", async () => {
+  slowTest("runs again after its node has died in five attempts", async () => {
     const saves: string[] = [];
     const room = notes({
       save(_topic, doc) {
@@ -153,15 +153,11 @@ describe("save", () => {
     let node = await cluster().start(room);
     await (await writerAt(node)).edit((text) => text.insert(0, "a"));
 
-    for (let step = 0; step < 40 && !node.log.some((line) => line.startsWith("task dropped")); step++) {
+    for (let step = 0; step < 60 && saves.length < 6; step++) {
       await passInLeaps(6_500);
       if (node.isDead) node = await cluster().start(room);
     }
-    expect(saves).toHaveLength(5);
-
-    await (await writerAt(node)).edit((text) => text.insert(1, "b"));
-    await pass(2_500);
-    expect(saves.slice(5)).toEqual(["ab"]);
+    expect(saves).toEqual(Array(6).fill("a"));
   });
 });
 

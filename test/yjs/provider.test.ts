@@ -381,19 +381,16 @@ describe("the server", () => {
     expect((await eve).text.toString()).toBe("only in the room");
   });
 
-  it.each([
-    ["warns", 1, () => {}],
-    ["has nothing to say without save", 0, undefined],
-  ])("%s if a stop with the memory store loses a save that is due", async (_what, warnings, save) => {
-    const site = await start(save && { save });
+  it("runs a save that is due before it stops with the memory store", async () => {
+    const saves: string[] = [];
+    const site = await start({ save: (_topic, doc) => saves.push(doc.getText().toString()) });
     const ada = await site.synced("ada");
     ada.text.insert(0, "shown as saved");
     await saved(ada.provider);
 
     await site.stop();
 
-    const warning = [expect.stringContaining("memory store"), expect.objectContaining({ topic: "doc:1" })];
-    expect(site.logger.warn.mock.calls).toEqual(Array(warnings).fill(warning));
+    expect([saves, site.logger.warn.mock.calls]).toEqual([["shown as saved"], []]);
   });
 
   it("opens a room that holds a plain list of updates", async () => {
