@@ -25,6 +25,7 @@ const requests: [string, (object | string)?][] = [
   ["set/auction:b1", { state: {} }],
   ["erase/auction:b1", ""],
   ["retry", { pattern: "auction:*" }],
+  ["resolve", { pattern: "auction:*", choice: "give-up" }],
 ];
 
 describe("stored rooms in the HTTP API", () => {
