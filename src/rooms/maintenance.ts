@@ -6,10 +6,17 @@ import { SingleFlight } from "../shared/single-flight.js";
 import { dueAtOf } from "./codec.js";
 import { Alarm } from "./jobs/alarm.js";
 import { ROOM_LEASE_MS } from "./jobs/attempts.js";
-import { dueWorkOf, findUnknownJob, horizonMsOf, LOOK_AHEAD_MS, staggeredAtMs } from "./jobs/due-work.js";
+import {
+  dueWorkOf,
+  findUnknownJob,
+  hasSameWork,
+  horizonMsOf,
+  LOOK_AHEAD_MS,
+  staggeredAtMs,
+} from "./jobs/due-work.js";
 import { MemberConnections } from "./members/member-connections.js";
 import { OpenRoom } from "./open-room.js";
-import type { RoomRecord } from "./record.js";
+import { headOf, type RoomHead, type RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
 import { saveWorkAtMs } from "./saves/save-mark.js";
 
@@ -47,6 +54,8 @@ export class RoomMaintenance {
   readonly #using = new SingleFlight<Reply>();
   /** During a rest, ticks are too rare to postpone the idle end for the clients. So the end is held back until a client goes. */
   #holdsEnd = false;
+  /** What the alarm was last set for, without the state. */
+  #alarmRecord: RoomHead | undefined = undefined;
   #onNextAdvance: (() => void) | undefined = undefined;
 
   constructor(topic: string, route: RoomRoute, host: RoomHost) {
@@ -64,7 +73,7 @@ export class RoomMaintenance {
       this.memberConnections?.follow(record);
       if (record?.status !== "open") this.#keepForClients();
       if (host.isStopping()) this.#tellSuccessors();
-      this.#setAlarm();
+      if (!hasSameWork(this.#alarmRecord, record)) this.#setAlarm();
       this.#onNextAdvance?.();
     });
     this.memberConnections = route.definition.members && new MemberConnections(this.room, host);
@@ -273,6 +282,7 @@ export class RoomMaintenance {
   /** Sets the alarm only for work that is due soon. A later tick sets the alarm for the rest. */
   #setAlarm(): void {
     const { room } = this;
+    this.#alarmRecord = room.record?.jobs.length ? headOf(room.record) : undefined;
     const isHeld = this.#holdsEnd && room.clients.size > 0;
     const record = isHeld && room.record ? { ...room.record, expiresAtMs: null } : room.record;
     if (record === undefined || (dueAtOf(record) === undefined && room.definition.save === undefined)) {

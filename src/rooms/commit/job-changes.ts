@@ -159,7 +159,9 @@ export class JobChanges {
   /** Keeps what fits into the record: first the newest failed jobs, and then the errors. */
   limitFailures(): void {
     const { jobs, failedJobs } = this.#room;
-    if (failedJobs.size === 0 && ![...jobs.values()].some(({ lastError }) => lastError !== undefined)) return;
+    let hasFailures = failedJobs.size > 0;
+    for (const { lastError } of jobs.values()) hasFailures ||= lastError !== undefined;
+    if (!hasFailures) return;
 
     let { spareBytes } = this.#room;
     const fits = (value: object): boolean => {
@@ -190,6 +192,9 @@ export class JobChanges {
     const nowMs = this.#nowMs;
 
     for (const job of [...this.#room.jobs.values()]) {
+      const isWaiting = job.lease === undefined && job.dueAtMs > nowMs && !this.#writer.isSuccessorFor(job);
+      if (isWaiting) continue;
+
       // The `givenUp` of an earlier task may have cancelled this one.
       const isStillSet = this.#room.jobs.get(idOf(job)) === job;
       if (!isStillSet || !this.#writer.definition.tasks.has(job.name)) continue;

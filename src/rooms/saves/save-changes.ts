@@ -80,12 +80,10 @@ export class SaveChanges {
     return this.#mark;
   }
 
+  /** A room has either its save or its check. */
   #find(): TaskJob | undefined {
-    const { jobs } = this.#room;
-    const name = this.#save.task;
-    return jobs.size === 0
-      ? undefined
-      : (jobs.get(idOf({ name, key: CHECK_KEY })) ?? jobs.get(idOf({ name, key: "" })));
+    for (const job of this.#room.jobs.values()) if (job.name === this.#save.task) return job;
+    return undefined;
   }
 
   #raiseRevision(atMs: number): void {
