@@ -765,7 +765,7 @@ class ChannelBuilder {
     const room = this.#room("save");
     if (room.save !== undefined) throw calledTwice("save");
 
-    const save = { task: SAVE_TASK, delayMs: 1_000, merges: false, run: requireHandler("save", run, extra) };
+    const save = { task: SAVE_TASK, delayMs: 1_000, run: requireHandler("save", run, extra) };
     return this.#withRoom(withSave(room, save));
   }
 

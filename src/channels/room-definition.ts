@@ -14,6 +14,7 @@ import type {
   TaskOptions,
   Viewer,
 } from "../rooms/room-types.js";
+import type { StateValue } from "../rooms/state/overlay.js";
 import type { Json } from "../shared/json.js";
 
 export type UntypedRoom = MemberRoom<unknown, Readonly<Record<string, object>>>;
@@ -40,11 +41,16 @@ export interface SaveDefinition {
   readonly task: string;
   /** The time from the first unsaved change until the task starts. */
   readonly delayMs: number;
-  /** Whether it merges the state into what is stored, so that an old state does no harm. */
-  readonly merges: boolean;
   readonly run: (save: Save<Json>) => unknown;
-  /** Starts an attempt once the node has room for it. Its time limit begins only then. Default: at once. */
-  readonly inTurn?: (state: Json, attempt: () => Promise<void>) => Promise<void>;
+  /** Set for a Yjs document. Its save merges, so an old state does no harm, and a restore doesn't hold it. */
+  readonly document?: DocumentSave;
+}
+
+interface DocumentSave {
+  /** Counts the edits, because other changes of the state need no save. 0: there is nothing to save. */
+  editsIn(state: StateValue): number;
+  /** Starts an attempt once the node has memory for it. Its time limit begins only then. */
+  inTurn(task: UntypedTask, attempt: () => Promise<void>): Promise<void>;
 }
 
 /** The name of the task behind `.save(…)`. */
@@ -166,6 +172,11 @@ export function withTask(
 export function withSave(room: RoomDefinition, save: SaveDefinition): RoomDefinition {
   const untilSaved = { retryMs: Number.POSITIVE_INFINITY };
   return { ...withTask(room, save.task, untilSaved, (task, attempt) => attempt?.(task)), save };
+}
+
+/** Whether a restore of the store can hold the room back. */
+export function hasSaveHook({ save }: RoomDefinition): boolean {
+  return save !== undefined && save.document === undefined;
 }
 
 export function withEnter(room: RoomDefinition, enter: MemberCallback): RoomDefinition {

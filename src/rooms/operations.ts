@@ -106,8 +106,8 @@ export interface TaskUpdate extends Identified {
 export interface TaskEnd extends Identified {
   readonly kind: "task-end";
   readonly lease: string;
-  /** `released`: the attempt has not failed, and a node should take the task again at once. */
-  readonly outcome: "done" | "failed" | "released";
+  /** `released`: the attempt has not failed, and a node should take the task again at once. `outdated`: see `OutdatedRoom`. */
+  readonly outcome: "done" | "failed" | "released" | "outdated";
   /** Why it has failed. */
   readonly error?: string | undefined;
 }

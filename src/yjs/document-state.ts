@@ -21,8 +21,9 @@ export interface StoredUpdates {
 export interface DocumentState extends StoredUpdates {
   /** What can still be added or deleted before the next compaction. */
   bytesLeft: number;
-  /** Counts the edits. Only 0.7 reads this and the next two fields, to plan its saves during a deploy. */
+  /** Counts the edits. Only a node of 0.7 subtracts those that it has saved. */
   unsavedEdits: number;
+  /** Set by such a node while its save is under way. */
   isSaving: boolean;
   savingSinceMs?: number;
   /** When the deleted content is removed. Missing if none is due. */

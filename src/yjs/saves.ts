@@ -3,7 +3,7 @@
 import { channelWith } from "../channels/channel-definition.js";
 import { type RoomDefinition, withSave } from "../channels/room-definition.js";
 import { DOCUMENT_SAVE_TASK } from "../rooms/saves/save-mark.js";
-import type { Json } from "../shared/json.js";
+import { isStateObject, valueIn } from "../rooms/state/overlay.js";
 import type { DocumentState, StoredChannel } from "./document-state.js";
 import { docOf } from "./protocol.js";
 import { withMemory } from "./save-memory.js";
@@ -16,33 +16,40 @@ const untilSaved = { retryMs: Number.POSITIVE_INFINITY };
 
 /** Knows all jobs even without `save`, because a stored room may have them. */
 export function withSaves(channel: StoredChannel, { save }: DocumentOptions): StoredChannel {
-  const saveCopy = async (topic: string, state: DocumentState): Promise<unknown> =>
-    save?.(topic, docOf(state));
+  const saveCopy = async (topic: string, state: DocumentState): Promise<void> =>
+    void (await save?.(topic, docOf(state)));
 
-  // A room with this timer has no mark of its saves, so the commit that fires it plans one.
+  // A node of 0.7 plans no save while `isSaving` is set, so whoever takes over its timer or task must clear that.
   const withStoredJobs = channel
-    .timer("doc_save_due", () => {})
+    .timer("doc_save_due", endSaving)
     .task("doc_last_save", untilSaved, ({ topic, state }) =>
-      inTurn(state, async () => void (await saveCopy(topic, state))),
+      withMemory(state.heapBytes ?? 0, () => saveCopy(topic, state)),
     );
-  if (save === undefined) return withStoredJobs.task(DOCUMENT_SAVE_TASK, async () => {});
+  if (save === undefined) return withStoredJobs.task(DOCUMENT_SAVE_TASK, (task) => task.update(endSaving));
 
   const { callbacks } = withStoredJobs;
   // The channel has state.
   const room = withSave(callbacks.room as RoomDefinition, {
     task: DOCUMENT_SAVE_TASK,
     delayMs: SAVE_AFTER_MS,
-    merges: true,
     run: ({ topic, state }) => saveCopy(topic, asDocument(state)),
-    inTurn: (state, attempt) => inTurn(asDocument(state), attempt),
+    document: {
+      editsIn: (state) => (isStateObject(state) ? Number(valueIn(state, "unsavedEdits") ?? 1) : 0),
+
+      async inTurn(task, attempt) {
+        const { heapBytes = 0, isSaving } = asDocument(task.state);
+        await withMemory(heapBytes, attempt);
+        if (isSaving) await task.update(({ state }) => endSaving({ state: asDocument(state) }));
+      },
+    },
   });
   return channelWith({ ...callbacks, room }) as unknown as StoredChannel; // Only the save is new.
 }
 
-function inTurn({ heapBytes = 0 }: DocumentState, attempt: () => Promise<void>): Promise<void> {
-  return withMemory(heapBytes, attempt);
+function endSaving({ state }: { readonly state: DocumentState }): void {
+  state.isSaving = false;
 }
 
-function asDocument(state: Json): DocumentState {
-  return state as unknown as DocumentState; // The room is that of a document.
+function asDocument(state: unknown): DocumentState {
+  return state as DocumentState; // The room is that of a document.
 }

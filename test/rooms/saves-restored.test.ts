@@ -1,6 +1,7 @@
 /** A room that has gone back in time never overwrites newer rows by itself. A crash or a failover of the store stops no room. */
 
 import { beforeEach, describe, expect, it } from "vitest";
+import type { AnyChannel } from "../../src/index.js";
 import { Ids } from "../../src/rooms/room-context.js";
 import { recordRestore } from "../../src/rooms/saves/restore-watch.js";
 import { systemRandom } from "../../src/system/random.js";
@@ -39,7 +40,7 @@ const markRestored = async () => {
 };
 
 /** What the room does when the backup is taken. */
-const moments: Record<string, (node: RoomNode) => Promise<unknown>> = {
+const moments = {
   "is saved": (node) => call(node, "add", "old").then(() => pass(3_000)),
   "waits for its save": (node) => call(node, "add", "old"),
   "is being saved": async (node) => {
@@ -52,12 +53,12 @@ const moments: Record<string, (node: RoomNode) => Promise<unknown>> = {
     await call(node, "add_and_end", "old");
     await pass(100);
   },
-};
+} satisfies Record<string, (node: RoomNode) => Promise<unknown>>;
 
 type Restore = (node: RoomNode) => Promise<() => Promise<RoomNode>>;
 
 /** Each takes a backup, and returns what restores it. */
-const restores: Record<string, Restore> = {
+const restores = {
   "while the nodes run": async (node) => {
     const restore = await backUp(cluster());
     return () => restore().then(() => node);
@@ -101,7 +102,7 @@ const restores: Record<string, Restore> = {
       return node;
     };
   },
-};
+} satisfies Record<string, Restore>;
 
 async function rollBack(prepare: (node: RoomNode) => Promise<unknown>, takeBackup: Restore) {
   const [first] = await cluster().startThree(board());
@@ -117,7 +118,7 @@ async function rollBack(prepare: (node: RoomNode) => Promise<unknown>, takeBacku
   return restore();
 }
 
-describe.each(Object.entries(restores))("a store that is restored %s", (how, takeBackup) => {
+describe.each(Object.entries(restores))("a store that is restored %s", (_how, takeBackup) => {
   describe.each(Object.entries(moments))("to when the room %s", (moment, prepare) => {
     const hasEnded = moment.startsWith("has ended");
 
@@ -126,9 +127,7 @@ describe.each(Object.entries(restores))("a store that is restored %s", (how, tak
       await expect(call(node, "add", "refused")).rejects.toThrow(hasEnded ? /unavailable/ : /room restored/);
       await passInLeaps(70_000);
 
-      // Without a new epoch, the nodes need a moment to notice. A save in that time has its old revision.
-      expect(table.calls).toHaveLength(how.endsWith("doesn't notice") ? table.ignored : 0);
-      expect(table.cardsOf(TOPIC)).toEqual(["old", "new"]);
+      expect(table.calls).toEqual([]);
       expect(
         cluster()
           .nodes.flatMap(({ log }) => log)
@@ -141,6 +140,7 @@ describe.each(Object.entries(restores))("a store that is restored %s", (how, tak
     it("holds the room until an operator reloads it", async () => {
       const node = await held();
       expect(await resolve(node, "reload")).toEqual({ resolved: 1 });
+      await pass(3_000);
 
       await call(node, "add", "next");
       await pass(3_000);
@@ -166,8 +166,6 @@ describe.each(Object.entries(restores))("a store that is restored %s", (how, tak
     const restore = await takeBackup(first);
     await pass(8_000);
     const node = await restore();
-    // A change before the running nodes have noticed would make the room differ from its rows.
-    if (node === first) await pass(3_000);
 
     expect((await call(node, "add", "next")).status).toBe("ok");
     await pass(3_000);
@@ -176,7 +174,7 @@ describe.each(Object.entries(restores))("a store that is restored %s", (how, tak
 });
 
 describe("after a restore", () => {
-  const rolledBack = () => rollBack(moments["is saved"] ?? pass, restores["with simurgh restored"] ?? pass);
+  const rolledBack = () => rollBack(moments["is saved"], restores["with simurgh restored"]);
 
   it("an operator can reload the rooms that no node has opened yet, and no room without a save", async () => {
     const node = await rolledBack();
@@ -194,11 +192,91 @@ describe("after a restore", () => {
     expect((await client.ask("add", { card: "refused" })).response).toEqual({ reason: "room restored" });
 
     await resolve(node, "reload");
-    await pass(2_000);
+    await pass(3_000);
     expect(client.payloads("room_state").at(-1)).toMatchObject({
       state: { cards: ["old", "new"] },
       recovered: false,
     });
+  });
+
+  /** The store and all nodes go down together, and nothing is lost. */
+  async function crashAll(next: AnyChannel, downMs = 0) {
+    for (const node of cluster().live) node.kill();
+    await passInLeaps(downMs);
+    cluster().storeEpoch = "after the crash";
+    return cluster().start(next);
+  }
+
+  it.each([0, 10_000])(
+    "a saved room keeps its timer, through reload and %i ms without nodes",
+    async (downMs) => {
+      const first = await cluster().start(board());
+      await call(first, "add", "old");
+      await pass(3_000);
+      await call(first, "later");
+
+      await resolve(await crashAll(board(), downMs), "reload");
+      await pass(8_000);
+      expect(table.cardsOf(TOPIC)).toEqual(["old", "timer"]);
+    },
+  );
+
+  it("a saved room waits for a database that starts later, and changes nothing meanwhile", async () => {
+    const withMembers = () => board().enter((room) => void room.state.cards.push("enter"));
+    const first = await cluster().start(withMembers());
+    await call(first, "add", "old");
+    await pass(3_000);
+    await call(first, "later");
+
+    table.isDown = true;
+    const node = await crashAll(withMembers(), 10_000);
+    await expect(node.join(TOPIC)).rejects.toThrow("room restored");
+    const writes = node.writes;
+    await pass(10_000);
+    expect(node.writes - writes).toBeLessThan(30);
+
+    table.isDown = false;
+    await pass(12_000);
+    expect(table.cardsOf(TOPIC)).toEqual(["old", "timer"]);
+  });
+
+  it("reload leaves a room whose channel has no save any more", async () => {
+    await call(await cluster().start(board()), "add", "old");
+    await pass(3_000);
+    await crashAll(board());
+    await stopAll();
+
+    const node = await cluster().start(boardChannel(() => ({ cards: [] })));
+    await resolve(node, "reload");
+    await pass(3_000);
+    expect((await call(node, "read")).response).toEqual({ count: 1 });
+  });
+
+  it("the retry of an imported save that was given up checks first", async () => {
+    const node = await cluster().start(board());
+    await call(node, "add", "new");
+    await pass(3_000);
+
+    const jobs = [{ name: "save", status: "given up", atMs: Date.now() }];
+    const line = JSON.stringify({ topic: TOPIC, ended: "a-1", state: { cards: ["old"] }, jobs });
+    await settled(node.endpoint.storedRooms.import(line));
+    await pass(3_000);
+    expect(await settled(node.endpoint.storedRooms.retry(TOPIC))).toEqual({ retried: 1 });
+    await pass(3_000);
+    expect(table.cardsOf(TOPIC)).toEqual(["new"]);
+  });
+
+  it.each([
+    ["the nodes have an idle period", 60_000, true],
+    ["the store doesn't notice", 0, false],
+  ])("an action right away overwrites nothing, although %s", async (_name, idlePeriodMs, hasNewEpoch) => {
+    cluster().idlePeriodMs = idlePeriodMs;
+    const node = await rollBack(moments["is saved"], restores["while the nodes run"]);
+    if (!hasNewEpoch) cluster().storeEpoch = undefined;
+
+    await call(node, "add", "next").catch((cause) => expect(String(cause)).toContain("room restored"));
+    await pass(10_000);
+    expect(table.calls).toEqual([]);
   });
 
   it("rooms set chooses its state", async () => {
@@ -218,13 +296,14 @@ describe("after a restore", () => {
     const first = await cluster().start(ending());
     await call(first, "add", "old");
     await call(first, "close");
+    await pass(3_000);
     const restore = await backUp(cluster());
     await call(first, "add", "new");
     await pass(5_000);
 
     await restore();
     await passInLeaps(70_000);
-    expect(table.calls).toHaveLength(1);
+    expect(table.calls.map(({ state }) => state.cards)).toEqual([["old"], ["old", "new"]]);
   });
 
   it("a room from before the save was deployed is held too", async () => {
@@ -245,12 +324,14 @@ describe("after a restore", () => {
 });
 
 describe("a store that fails, and returns in a new epoch with all its data", () => {
-  const cases = Object.keys(moments).flatMap((moment) => [1_000, 120_000].map((ms) => [moment, ms] as const));
+  const cases = Object.entries(moments).flatMap(([moment, prepare]) =>
+    [1_000, 120_000].map((ms) => [moment, ms, prepare] as const),
+  );
 
-  it.each(cases)("stops no room that %s, after %i ms", async (moment, outageMs) => {
+  it.each(cases)("stops no room that %s, after %i ms", async (_moment, outageMs, prepare) => {
     const nodes = await cluster().startThree(board());
     await pass(10_000);
-    await moments[moment]?.(nodes[0]);
+    await prepare(nodes[0]);
 
     table.isDown = true;
     for (const node of nodes) node.storeAccess = "fails";

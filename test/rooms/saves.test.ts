@@ -379,6 +379,17 @@ describe("misuse", () => {
     expect(table.cardsOf(TOPIC)).toEqual(["a"]);
   });
 
+  it("give-up leaves an application's own task named save", async () => {
+    const own = boardChannel(table.load)
+      .action("start", (room) => room.start("save"))
+      .task("save", () => Promise.reject(new Error("no")));
+    const node = await cluster().start(own);
+    await call(node, "start");
+    await pass(2_000);
+
+    expect(await settled(node.endpoint.storedRooms.resolve("*", "give-up"))).toEqual({ resolved: 0 });
+  });
+
   it("resolve refuses an unknown choice", async () => {
     const { endpoint } = await cluster().start(board());
     await expect(endpoint.storedRooms.resolve("*", "keep" as never)).rejects.toThrow(

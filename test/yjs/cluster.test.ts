@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import * as Y from "yjs";
 import { channel, error } from "../../src/index.js";
+import { stateOf } from "../../src/yjs/document-state.js";
 import { docOf, fromBase64, toBase64 } from "../../src/yjs/protocol.js";
 import { type DocumentOptions, editDocument, readDocument, withDocument } from "../../src/yjs.js";
 import {
@@ -138,6 +139,34 @@ describe("save", () => {
 
     await pass(4_500);
     expect(saves).toEqual(["a", "ab"]);
+  });
+
+  describe("of a document that the last release has stored", () => {
+    const stored = (fields: object, job?: string) =>
+      JSON.stringify({
+        topic: "room:1",
+        state: { ...stateOf(docWith("text")), savingSinceMs: Date.now(), ...fields },
+        stateVersion: 2,
+        idleAfterMs: 10_000,
+        jobs: job === undefined ? [] : [{ name: job, atMs: Date.now() + 1_000 }],
+      });
+
+    it.each([
+      ["with its timer", { unsavedEdits: 1, isSaving: true }, "doc_save_due", ["text"]],
+      ["with its task", { unsavedEdits: 1, isSaving: true }, "doc_save", ["text"]],
+      ["with edits and no job", { unsavedEdits: 1 }, undefined, ["text"]],
+      ["without edits", {}, undefined, []],
+    ])("%s runs before it expires, and leaves no flag", async (_name, fields, job, texts) => {
+      const saves = new Set<string>();
+      const save = (_topic: string, doc: Y.Doc) => saves.add(doc.getText().toString());
+      const node = await cluster().start(notes({ save, idleMs: 10_000 }));
+      await settled(node.endpoint.storedRooms.import(stored(fields, job)));
+
+      await pass(6_000);
+      expect(await settled(node.endpoint.room("room:1").state())).toMatchObject({ isSaving: false });
+      await passInLeaps(40_000);
+      expect([[...saves], await textAt(node)]).toEqual([texts, undefined]);
+    });
   });
 
   slowTest("runs again after its node has died in five attempts", async () => {

@@ -9,10 +9,10 @@ export class DueTimes {
 
   /** Undefined: the room is never due. */
   set(room: string, dueAtMs: number | undefined): void {
-    this.#remove(room);
-    if (dueAtMs === undefined) return;
+    const minute = dueAtMs === undefined ? undefined : minuteOf(dueAtMs);
+    if (minute !== this.#minuteOfRoom.get(room)) this.#remove(room);
+    if (dueAtMs === undefined || minute === undefined) return;
 
-    const minute = minuteOf(dueAtMs);
     const rooms = this.#minutes.get(minute) ?? new Map<string, number>();
     rooms.set(room, dueAtMs);
     this.#minutes.set(minute, rooms);

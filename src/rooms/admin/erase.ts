@@ -1,14 +1,20 @@
 import type { NodeHistory } from "../../history/node-history.js";
 import { pause } from "../../shared/pause.js";
 import { isLastRecord } from "../instances.js";
-import { ROOM_FORMAT } from "../record.js";
+import { LOG_MS, ROOM_FORMAT, type RoomRecord } from "../record.js";
 import { eraseLastState, markEnded } from "../storage/ended-rooms.js";
 import { RoomStorage } from "../storage/room-storage.js";
 import { ENDED_PREFIX, finalTasksName, topicOfEnded } from "../storage/system-keys.js";
 import type { RoomStore } from "../store.js";
 import { type AdminHost, lacksMethod, nowMsOf } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
-import { commitAsOperator, emptyRecord, replaceAsOperator, type StoredRecord } from "./operator-commit.js";
+import {
+  commitAsOperator,
+  firstRecord,
+  type NextHead,
+  replaceAsOperator,
+  type StoredRecord,
+} from "./operator-commit.js";
 import { finalTaskNames, findNames } from "./room-names.js";
 
 /**
@@ -103,6 +109,10 @@ function mayHaveStragglers(
 ): boolean {
   const isInProcess = store.heapBytes !== undefined;
   return !isInProcess && (outbox.length > 0 || nowMs - committedAtMs < STRAGGLERS_MS);
+}
+
+function emptyRecord(next: NextHead, nowMs: number): RoomRecord {
+  return { ...firstRecord(next, nowMs), status: "ended", expiresAtMs: nowMs + LOG_MS };
 }
 
 async function eraseBesideRecord(

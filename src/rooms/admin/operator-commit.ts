@@ -3,7 +3,6 @@ import { decodeRecord, dueAtOf, type Encoded, encode } from "../codec.js";
 import {
   CHANGES_FORMAT,
   type ChangesRecord,
-  LOG_MS,
   NO_JOBS_OR_MEMBERS,
   ROOM_FORMAT,
   type RoomRecord,
@@ -33,16 +32,8 @@ interface Committed {
   readonly record: StoredRecord | undefined;
 }
 
-/** How clients see the end of a room. After an erase, their channels close. After an expiry, they get the next room. */
-type RoomEnd = "erased" | "expires";
-
 /** Commits as a node does, but without the application's code. The store decides between this commit and those of the nodes. */
-export async function commitAsOperator(
-  host: AdminHost,
-  room: string,
-  revise: Revise,
-  end: RoomEnd = "erased",
-): Promise<Committed> {
+export async function commitAsOperator(host: AdminHost, room: string, revise: Revise): Promise<Committed> {
   const { store, clock, ids, nodes, pacer } = host;
   const untilMs = clock.monotonic() + CONFLICTS_MS_MAX;
 
@@ -63,7 +54,7 @@ export async function commitAsOperator(
       !hasChangedSince(base, base.snapshot)
     )
       await new RoomStorage(store, room, host).expireSnapshot(base.snapshot, record);
-    if (!(await write(host, room, base, record, end))) continue;
+    if (!(await write(host, room, base, record))) continue;
 
     if (base !== undefined) await nodes.tellOfCommit(room);
     return { base, record };
@@ -104,28 +95,18 @@ export function firstRecord(next: NextHead, nowMs: number): RoomRecord {
   };
 }
 
-/** The record that takes the place of a room. The nodes remove it later. */
-export function emptyRecord({ version, tag, storeEpoch }: NextHead, nowMs: number): RoomRecord {
-  return {
-    ...firstRecord({ version, tag, storeEpoch }, nowMs),
-    status: "ended",
-    expiresAtMs: nowMs + LOG_MS,
-  };
-}
-
 function write(
   { store }: AdminHost,
   room: string,
   base: StoredRecord | undefined,
   record: StoredRecord,
-  end: RoomEnd,
 ): Promise<boolean> {
   const text = JSON.stringify(encode(record));
   if (Buffer.byteLength(text) > (store.recordBytesMax ?? Number.POSITIVE_INFINITY))
     throw invalidInput(`the room is too large: this store is limited to ${store.recordBytesMax} bytes`);
 
-  const erasesRoom = record.status === "ended" && end === "erased";
-  const commit = { ...silentCommit(record, base?.tag), erasesRoom };
+  // An operator ends a room only by erasing it.
+  const commit = { ...silentCommit(record, base?.tag), erasesRoom: record.status === "ended" };
 
   return store.write({
     room,

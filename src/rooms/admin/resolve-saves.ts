@@ -6,11 +6,10 @@ import { failedJob, keptUntilMs } from "../jobs/failed-jobs.js";
 import type { Job, SaveMark } from "../record.js";
 import { type Restores, readRestores } from "../saves/restore-watch.js";
 import { DOCUMENT_SAVE_TASK, FROM_BACKUP, isCheck, isInDoubt } from "../saves/save-mark.js";
-import { RoomStorage } from "../storage/room-storage.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import type { AdminHost } from "./admin-host.js";
 import { invalidInput } from "./input-checks.js";
-import { commitAsOperator, emptyRecord, type StoredRecord } from "./operator-commit.js";
+import { commitAsOperator, type StoredRecord } from "./operator-commit.js";
 import { countInRooms } from "./room-walk.js";
 import type { SaveChoice } from "./stored-rooms-types.js";
 
@@ -51,51 +50,38 @@ export async function resolveSaves(
   choice: SaveChoice,
 ): Promise<{ resolved: number }> {
   const restores = await readRestores(host.store);
-  const resolved = await countInRooms(host, pattern, "resolved", (room, nowMs) =>
-    resolveIn(host, room, choice, restores, nowMs),
-  );
-  return { resolved };
+  async function resolveIn(room: string, nowMs: number): Promise<number> {
+    const { record } = await commitAsOperator(host, room, async (base, { version, tag }) => {
+      if (base?.status !== "open") return undefined;
+
+      const resolved =
+        choice === "give-up" ? withoutStuckSave(room, base, restores, nowMs) : withChoice(room, base, nowMs);
+      return resolved && { ...resolved, version, tag };
+    });
+    return record === undefined ? 0 : 1;
+  }
+
+  /** A node carries the choice out, because only its code tells whether the room has a save, and what the room loads. */
+  function withChoice(room: string, base: StoredRecord, nowMs: number): StoredRecord | undefined {
+    const isRestored =
+      base.jobs.some(isCheck) || (hasSave(room, restores) && isInDoubt(base, restores.restoredAtMs));
+    if (!isRestored) return undefined;
+
+    const reloading = { revision: 0, ...base.saves, dueAtMs: nowMs, reloads: true };
+    return { ...base, saves: choice === "reload" ? reloading : markOfChosen(room, base, restores, nowMs) };
+  }
+
+  return { resolved: await countInRooms(host, pattern, "resolved", resolveIn) };
 }
 
-async function resolveIn(
-  host: AdminHost,
+function withoutStuckSave(
   room: string,
-  choice: SaveChoice,
+  base: StoredRecord,
   restores: Restores,
   nowMs: number,
-): Promise<number> {
-  const revise = (base: StoredRecord): StoredRecord | undefined => {
-    if (choice === "give-up") return withoutStuckSave(room, base, nowMs);
-
-    // Only a node with `.save(…)` leaves a check or such a mark. A room without a save must never be dropped.
-    const isRestored =
-      base.jobs.some(isCheck) || (isMarkedByNode(base) && isInDoubt(base, restores.restoredAtMs));
-    if (choice === "reload") return isRestored ? emptyRecord(base, nowMs) : undefined;
-
-    const isImported = base.saves?.restoredAtMs === FROM_BACKUP;
-    return isRestored || isImported
-      ? { ...base, saves: markOfChosen(room, base, restores, nowMs) }
-      : undefined;
-  };
-
-  const { record } = await commitAsOperator(
-    host,
-    room,
-    async (base, { version, tag }) =>
-      base?.status === "open" ? revise({ ...base, version, tag }) : undefined,
-    "expires",
-  );
-  if (record?.status === "ended") await new RoomStorage(host.store, room, host).removeRemains(undefined);
-  return record === undefined ? 0 : 1;
-}
-
-function isMarkedByNode({ saves }: StoredRecord): boolean {
-  return saves?.restoredAtMs !== undefined && saves.revision > 0;
-}
-
-function withoutStuckSave(room: string, base: StoredRecord, nowMs: number): StoredRecord | undefined {
+): StoredRecord | undefined {
   const isStuck = ({ name, key, lastError, dueAtMs }: Job): boolean =>
-    (name === SAVE_TASK || name === DOCUMENT_SAVE_TASK) &&
+    (name === DOCUMENT_SAVE_TASK || (name === SAVE_TASK && hasSave(room, restores))) &&
     key === "" &&
     (lastError !== undefined || dueAtMs < nowMs - OVERDUE_MS);
 

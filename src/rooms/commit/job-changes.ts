@@ -18,6 +18,7 @@ import { failedJob } from "../jobs/failed-jobs.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { FailedJob, Job, TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
+import { isCheck } from "../saves/save-mark.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import type { WorkingCopy } from "./working-copy.js";
 
@@ -187,8 +188,8 @@ export class JobChanges {
     limitErrors(jobs);
   }
 
-  /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. */
-  leaseTasks(freeTasks: number): void {
+  /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. A room on hold starts only its check. */
+  leaseTasks(freeTasks: number, isOnHold: boolean): void {
     const nowMs = this.#nowMs;
 
     for (const job of [...this.#room.jobs.values()]) {
@@ -206,7 +207,7 @@ export class JobChanges {
 
       const hasCapacity = this.newTasks < Math.min(freeTasks, NEW_TASKS_MAX);
       const isDue = this.#writer.isSuccessorFor(job) || this.#writer.dueAtMsOf(job) <= nowMs;
-      if (!hasCapacity || !isDue) continue;
+      if (!hasCapacity || !isDue || (isOnHold && !isCheck(job))) continue;
 
       // A lease also runs out while the store is unreachable, which says nothing about the task.
       const hasLostNode = job.lease !== undefined && !this.#writer.hasStoreFailedLately;

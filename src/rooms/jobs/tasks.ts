@@ -1,4 +1,9 @@
-import type { RoomDefinition, UntypedRoom, UntypedTask } from "../../channels/room-definition.js";
+import type {
+  RoomDefinition,
+  SaveAttempt,
+  UntypedRoom,
+  UntypedTask,
+} from "../../channels/room-definition.js";
 import { SimurghError } from "../../shared/errors.js";
 import type { Reply } from "../../shared/result.js";
 import { reportCrash, summaryOf } from "../commit/crashes.js";
@@ -6,7 +11,7 @@ import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { RoomRecord, TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
-import { saveAttempt } from "../saves/save-attempt.js";
+import { OutdatedRoom } from "../saves/save-attempt.js";
 import { isFailedClone, isNewerThanCode } from "../state/state.js";
 import { endedTopicOf } from "../storage/system-keys.js";
 import { HeldStates } from "./held-states.js";
@@ -18,8 +23,8 @@ interface Requests {
   update(operation: TaskUpdate): Promise<Reply>;
   /** The end of an attempt waits for the store, however long that is unreachable. */
   end(operation: TaskEnd): void;
-  /** False if the record may come from a restore, which can bring back a lease of this process. */
-  maySave(record: RoomRecord): boolean;
+  /** Undefined unless the job is the room's save. */
+  saveAttempt(job: TaskJob, record: RoomRecord): SaveAttempt | undefined;
 }
 
 interface TaskHost extends Requests {
@@ -87,11 +92,15 @@ export class Tasks {
     for (const [lease, job] of own) {
       if (record === undefined || this.#attempts.has(lease)) continue;
 
-      const { save } = this.#host.definition;
-      if (job.name === save?.task && !save.merges && !this.#host.maySave(record)) continue;
-
       const state = new TaskState(this.#heldStates.hold(record), this.#context);
-      const attempt = new Attempt(this.#host, this.#context, lease, job, state);
+      const attempt = new Attempt(
+        this.#host,
+        this.#context,
+        lease,
+        job,
+        state,
+        this.#host.saveAttempt(job, record),
+      );
       this.#attempts.set(lease, attempt);
       taskBudget.count++;
 
@@ -116,6 +125,7 @@ class Attempt {
   readonly #context: RoomContext;
   readonly #lease: string;
   readonly #job: TaskJob;
+  readonly #save: SaveAttempt | undefined;
   readonly #controller = new AbortController();
   /** Updates are committed in order, so this one settles last. */
   #lastUpdate: Promise<void> | undefined = undefined;
@@ -123,11 +133,19 @@ class Attempt {
   readonly #needsCopies: boolean;
   readonly #batcher: UpdateBatcher;
 
-  constructor(host: TaskHost, context: RoomContext, lease: string, job: TaskJob, state: TaskState) {
+  constructor(
+    host: TaskHost,
+    context: RoomContext,
+    lease: string,
+    job: TaskJob,
+    state: TaskState,
+    save: SaveAttempt | undefined,
+  ) {
     this.#host = host;
     this.#context = context;
     this.#lease = lease;
     this.#job = job;
+    this.#save = save;
     this.state = state;
     this.startedAtMs = context.clock.monotonic();
     this.#batcher = new UpdateBatcher(context.clock);
@@ -136,14 +154,10 @@ class Attempt {
     this.#needsCopies = callback !== undefined && context.taskBudget.needCopies.has(callback);
   }
 
-  get #isSave(): boolean {
-    return this.#job.name === this.#host.definition.save?.task;
-  }
-
   /** Never rejects. */
   async run(): Promise<void> {
     const { topic, definition } = this.#host;
-    const { name, key, attempts, revision = 0 } = this.#job;
+    const { name, key, attempts } = this.#job;
 
     // The clients hear of the commit that has started the task before they hear of the task.
     await undefined;
@@ -162,13 +176,13 @@ class Attempt {
         update: (change) => this.#update(change),
       };
       if (this.#needsCopies) await state.waitForCopy(task.signal);
-      const save = this.#isSave ? saveAttempt(definition, revision, this.#context.clock) : undefined;
-      await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task, save)));
+      await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task, this.#save)));
       this.#batcher.end();
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
-      if (this.#detectNeedForCopies(cause)) this.release("the task starts again");
+      if (cause instanceof OutdatedRoom) this.#end("outdated");
+      else if (this.#detectNeedForCopies(cause)) this.release("the task starts again");
       else this.#fail(cause);
     }
   }
@@ -257,7 +271,7 @@ class Attempt {
 
     const { name, attempts } = this.#job;
     const { topic } = this.#host;
-    if (this.#isSave) this.#context.counters.save_failures_total++;
+    if (this.#save !== undefined) this.#context.counters.save_failures_total++;
     reportCrash(this.#context, { kind: "task", cause }, { topic, name, attempt: attempts });
     this.#context.reportError(cause, { kind: "task", topic: endedTopicOf(topic) ?? topic, event: name });
 

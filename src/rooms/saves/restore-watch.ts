@@ -4,13 +4,16 @@ import { RESTORES_KEY } from "../storage/system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "../storage/system-records.js";
 import type { RoomStore } from "../store.js";
 
-/** The interval at which each node reads the record and one renews it, unless the idle period of the engine is longer. */
+/** The interval at which each node reads the record, unless the idle period of the engine is longer. While rooms save, it's renewed as often. */
 const PERIOD_MS = 2_000;
+
+/** How old a look can be for a save to rely on it. The changes that the save writes have waited as long. */
+const LOOK_AGE_MS_MAX = 1_000;
 
 /** How long a node that can't judge a new epoch leaves that to the others. */
 const OTHERS_MS = 6_000;
 
-/** Writes in a row that may lose to those of the nodes. */
+/** Writes in a row that may lose to those of other nodes. */
 const CONFLICTS_MAX = 20;
 
 /** What the store records about its own past. */
@@ -20,11 +23,19 @@ export interface Restores {
   /** The epoch of the store up to which `restoredAtMs` holds. */
   readonly storeEpoch: string;
   readonly renewedAtMs: number;
+  /** The last renewal that the store has kept from its previous epoch. */
+  readonly keptUntilMs: number;
   /** The patterns of the channels with `.save(…)`, for commands, which have no code. */
   readonly patterns: readonly string[];
 }
 
-export const NO_RESTORES: Restores = { restoredAtMs: 0, storeEpoch: "", renewedAtMs: 0, patterns: [] };
+export const NO_RESTORES: Restores = {
+  restoredAtMs: 0,
+  storeEpoch: "",
+  renewedAtMs: 0,
+  keptUntilMs: 0,
+  patterns: [],
+};
 
 interface WatchingNode {
   /** See `Restores.patterns`. */
@@ -34,8 +45,8 @@ interface WatchingNode {
 }
 
 /**
- * Tells a restore of the store from a crash or a failover, although each begins a new epoch. The nodes keep renewing one record. If the
- * store still has the renewal that a node saw before the new epoch, it hasn't gone back in time. See decision 35.
+ * Tells a restore of the store from a crash or a failover, although each begins a new epoch. The nodes renew one record before
+ * they save. If the store still has the last renewal that they saw, it has forgotten no save. See decision 35.
  */
 export class RestoreWatch {
   /** As this node has last read or written it. */
@@ -44,9 +55,13 @@ export class RestoreWatch {
   readonly #context: RoomContext;
   readonly #node: WatchingNode;
   readonly #looking = new SingleFlight();
-  /** Both are monotonic. */
-  #nextLookAtMs = Number.NEGATIVE_INFINITY;
+  /** When the look began that has set `known`. Monotonic, like the next time. */
+  #lookedAtMs = Number.NEGATIVE_INFINITY;
   #undecidedSinceMs: number | undefined = undefined;
+  /** The same moment, by the store's clock. */
+  #knownAtMs = 0;
+  /** The next look renews a record that is older than this. */
+  #renewalNeededMs = 0;
 
   constructor(store: RoomStore, context: RoomContext, node: WatchingNode) {
     this.#store = store;
@@ -61,8 +76,26 @@ export class RestoreWatch {
 
   /** Call it regularly. Rejects if the store fails. */
   async keep(): Promise<void> {
-    if (this.#node.patterns.length > 0 && this.#context.clock.monotonic() >= this.#nextLookAtMs)
+    const periodMs = Math.max(PERIOD_MS, this.#node.idlePeriodMs());
+    const isDue = this.#context.clock.monotonic() >= this.#lookedAtMs + periodMs;
+    if (this.#node.patterns.length > 0 && isDue) await this.look();
+  }
+
+  /** Call it before each save. Resolves with the time of the latest restore. Rejects if that is unknown, or the store fails. */
+  async confirm(): Promise<number> {
+    const { clock } = this.#context;
+    const lookNeededMs = clock.monotonic() - LOOK_AGE_MS_MAX;
+    const renewalNeededMs = Math.floor(clock.now()) - PERIOD_MS;
+    this.#renewalNeededMs = renewalNeededMs;
+
+    for (let attempt = 0; attempt < CONFLICTS_MAX; attempt++) {
+      const { known } = this;
+      if (known !== undefined && known.renewedAtMs >= renewalNeededMs && this.#lookedAtMs >= lookNeededMs)
+        return known.restoredAtMs;
+
       await this.look();
+    }
+    throw new Error("this node can't tell yet whether the store was restored");
   }
 
   /** Rejects if the store fails. */
@@ -70,33 +103,30 @@ export class RestoreWatch {
     return this.#looking.run(() => this.#lookOnce());
   }
 
-  get #periodMs(): number {
-    return Math.max(PERIOD_MS, this.#node.idlePeriodMs());
-  }
-
   async #lookOnce(): Promise<void> {
     const { clock, ids, logger } = this.#context;
+    const [beganAtMs, nowMs] = [clock.monotonic(), Math.floor(clock.now())];
     const { stored, storeEpoch } = await readWithEpoch(this.#store);
     const last = stored?.value ?? { ...NO_RESTORES, storeEpoch };
 
     const isRestored = this.#judge(last, storeEpoch);
     if (isRestored === undefined) return;
 
-    const nowMs = Math.floor(clock.now());
     const patterns = [...new Set([...last.patterns, ...this.#node.patterns])];
     const isCurrent =
       !isRestored &&
       last.storeEpoch === storeEpoch &&
       patterns.length === last.patterns.length &&
-      nowMs - last.renewedAtMs < this.#periodMs;
+      last.renewedAtMs >= this.#renewalNeededMs;
 
     const value = isCurrent ? last : { ...renewed(last, storeEpoch, nowMs, isRestored), patterns };
     // After a conflict, the next look shows what the other node has written.
     if (!isCurrent && !(await writeSystemRecord(this.#store, RESTORES_KEY, stored, { value }, ids))) return;
 
     this.known = value;
+    this.#lookedAtMs = beganAtMs;
+    this.#knownAtMs = nowMs;
     this.#undecidedSinceMs = undefined;
-    this.#nextLookAtMs = clock.monotonic() + this.#periodMs;
 
     if (isRestored)
       logger.warn("the store may have been restored, so each room compares itself with what it loads", {
@@ -104,15 +134,19 @@ export class RestoreWatch {
       });
   }
 
-  /** Whether the store may have gone back in time since `last` was written. Undefined: another node may know. */
+  /** Whether the store may have gone back in time, and `last` doesn't say so yet. Undefined: another node may know. */
   #judge(last: Restores, storeEpoch: string): boolean | undefined {
     const { known } = this;
-    if (known !== undefined && last.renewedAtMs < known.renewedAtMs) return true;
+
+    if (known !== undefined && last.restoredAtMs <= known.restoredAtMs) {
+      // Another node may have renewed the record in the new epoch, and known less than this one.
+      const keptMs = last.storeEpoch === known.storeEpoch ? last.renewedAtMs : last.keptUntilMs;
+      if (keptMs < known.renewedAtMs) return true;
+    }
     if (last.storeEpoch === storeEpoch) return false;
 
     // A node that has missed many renewals may have missed later ones, too.
-    const hasFollowed = known !== undefined && last.renewedAtMs - known.renewedAtMs <= 2 * this.#periodMs;
-    if (hasFollowed) return false;
+    if (known !== undefined && last.renewedAtMs - this.#knownAtMs <= 2 * PERIOD_MS) return false;
 
     const nowMs = this.#context.clock.monotonic();
     this.#undecidedSinceMs ??= nowMs;
@@ -137,7 +171,9 @@ export async function recordRestore(store: RoomStore, nowMs: number, ids: Ids): 
 /** Both times rise, even if the clock has gone back. */
 function renewed(last: Restores, storeEpoch: string, nowMs: number, isRestored: boolean): Restores {
   const renewedAtMs = Math.max(nowMs, last.renewedAtMs + 1);
-  return { ...last, storeEpoch, renewedAtMs, restoredAtMs: isRestored ? renewedAtMs : last.restoredAtMs };
+  const keptUntilMs = last.storeEpoch === storeEpoch ? last.keptUntilMs : last.renewedAtMs;
+  const restoredAtMs = isRestored ? renewedAtMs : last.restoredAtMs;
+  return { ...last, storeEpoch, renewedAtMs, keptUntilMs, restoredAtMs };
 }
 
 async function readWithEpoch(
