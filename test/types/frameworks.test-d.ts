@@ -92,3 +92,23 @@ expectTypeOf<readonly { at: string }[]>().toExtend<Said>();
   // @ts-expect-error: the event belongs to another channel
   svelte.useEventList(lobby, "story");
 }
+
+{
+  const board = channel()
+    .state(() => ({ cards: [{ title: "" }], secret: 1 }))
+    .join()
+    .view(({ cards }) => ({ cards }));
+  const boards = socket().channel("board:*", board);
+  const boardClient = connect<typeof boards>("/socket");
+
+  const { binding } = react.useChannel(boardClient, id ? `board:${id}` : null);
+  expectTypeOf(react.useSelect(binding, ({ cards }) => cards.length)).toEqualTypeOf<number | undefined>();
+  const titles = react.useSelect(bindChannel(boardClient, "board:1"), ({ cards }) =>
+    cards.map(({ title }) => title),
+  );
+  expectTypeOf(titles).toEqualTypeOf<string[] | undefined>();
+  // @ts-expect-error: the view lacks this field
+  react.useSelect(binding, ({ secret }) => secret);
+  // @ts-expect-error: the channel changes with each state, so it would render the component anyway
+  react.useSelect(react.useChannel(boardClient, "board:1"), () => 1);
+}

@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
 import { WebSocket } from "ws";
-import { connect } from "../../../src/client.js";
+import { type ConnectOptions, connect } from "../../../src/client.js";
 
 /** One direction of a connection. */
 class Lane {
@@ -48,14 +48,18 @@ export type Rewrite = (frame: string) => string | undefined;
 export const greetingAsPhoenix: Rewrite = (frame) => frame.replace(/\{[^{}]*"frame_bytes"[^{}]*\}/, "{}");
 
 /** A `simurgh/client` whose frames the test can count, hold and lose. */
-export function tappedClient<App extends object>(port: number, rewrite: Rewrite = (frame) => frame) {
+export function tappedClient<App extends object>(
+  port: number,
+  rewrite: Rewrite = (frame) => frame,
+  options: ConnectOptions = {},
+) {
   const up = new Lane();
   const down = new Lane();
   const sockets: WebSocket[] = [];
 
   class Transport extends WebSocket {
-    constructor(url: string) {
-      super(url);
+    constructor(url: string, protocols?: string[]) {
+      super(url, protocols);
       sockets.push(this);
     }
 
@@ -73,7 +77,7 @@ export function tappedClient<App extends object>(port: number, rewrite: Rewrite 
     }
   }
 
-  const client = connect<App>(`ws://127.0.0.1:${port}/socket`, { transport: Transport });
+  const client = connect<App>(`ws://127.0.0.1:${port}/socket`, { ...options, transport: Transport });
   onTestFinished(() => client.disconnect());
 
   /** The held frames are lost. */
