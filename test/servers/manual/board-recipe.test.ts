@@ -1,38 +1,32 @@
-/** Runs the program of `docs/recipes/board.md` as it is printed, on three nodes and with PostgreSQL. */
+/** Runs the server of `docs/recipes/board.md` as it is printed, on three nodes and with PostgreSQL. */
 import pg from "pg";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { codeBlocks } from "../../support/manual/code-blocks.js";
+import {
+  apiKey,
+  type Board,
+  type Card,
+  eventually,
+  type Lane,
+  openBoard,
+  startBoardDatabase,
+} from "../../support/manual/board-recipe.js";
 import { RecipeCluster } from "../../support/manual/recipe-cluster.js";
-import { startPostgres, urlOf } from "../../support/postgres/postgres.js";
 import { requireServer } from "../../support/servers.js";
 import { until } from "../../support/wait.js";
 
 const { missing } = requireServer("pg_ctlcluster");
 
-type Lanes = Record<"todo" | "doing" | "done", number[]>;
-type View = { lanes: Lanes; titles: Record<number, string> };
-
-interface BoardChannel {
-  readonly state: View | undefined;
-  readonly status: string;
-  join(): Promise<unknown>;
-  leave(): Promise<void>;
-}
-
-/** The exports of `board.ts`. */
-interface Tab {
-  readonly client: { channel(topic: string): BoardChannel };
-  readonly board: BoardChannel;
-  moveCard(move: { id: number; lane: keyof Lanes; beforeId: number | null }): Promise<unknown>;
-}
-
 /** The exports of `backend.ts`. */
 interface Backend {
   readonly publisher: { room(topic: string): { state(): Promise<object | undefined> } };
-  addCard(boardId: string, title: string): Promise<void>;
+  addCard(topic: string, title: string): Promise<void>;
 }
 
-const eventually = <Value>(read: () => Value) => expect.poll(read, { timeout: 30_000, interval: 50 });
+/** The exports of `database.ts`. */
+interface Database {
+  loadBoard(topic: string): Promise<Board>;
+  saveBoard(save: { topic: string; state: Board; revision: number }): Promise<void>;
+}
 
 /** Well past the board's `idleMs`, to which a room adds a margin. */
 const expiryMs = 14 * 86_400_000;
@@ -40,75 +34,21 @@ const expiryMs = 14 * 86_400_000;
 const range = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
-/** Makes the first save wait before it has locked anything, for as long as another session has the advisory lock 1. */
-const delayFirstSave = `
-  create sequence saves;
-  create function delay_first_save() returns trigger language plpgsql as $$
-  begin
-    if nextval('saves') = 1 then perform pg_advisory_xact_lock(1); end if;
-    return null;
-  end $$;
-  create trigger delay before update on boards for each statement execute function delay_first_save();`;
-
 async function startBoard() {
   // The program prints each connection that it loses.
-  const printed = vi.spyOn(console, "error").mockImplementation(() => {});
-  const postgres = await startPostgres();
-  const url = urlOf(postgres.folder, "postgres");
-  vi.stubEnv("DATABASE_URL", url);
-  vi.stubEnv("API_KEY", "a-key-of-at-least-20-characters");
-  onTestFinished(async () => {
-    await postgres.end();
+  vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => {
     vi.unstubAllEnvs();
     vi.restoreAllMocks();
   });
 
-  async function query<Row extends object>(sql: string): Promise<Row[]> {
-    const client = new pg.Client(url);
-    await client.connect();
-    const { rows } = await client.query<Row>(sql).finally(() => client.end());
-    return rows;
-  }
+  const database = await startBoardDatabase();
+  vi.stubEnv("DATABASE_URL", database.url);
+  vi.stubEnv("API_KEY", apiKey);
 
-  for (const { language, text } of codeBlocks("docs/recipes/board.md"))
-    if (language === "sql") await query(text);
   const cluster = await RecipeCluster.start("board");
   const backend = await cluster.load<Backend>("backend.ts");
-
-  async function openTab(): Promise<Tab> {
-    const tab = await cluster.load<Tab>("board.ts");
-    await tab.board.join();
-    return tab;
-  }
-
-  async function savedLanes(): Promise<Lanes> {
-    const cards = await query<{ id: number; lane: keyof Lanes }>(
-      "select id, lane from cards order by position",
-    );
-    const lanes: Lanes = { todo: [], doing: [], done: [] };
-    for (const { id, lane } of cards) lanes[lane].push(id);
-    return lanes;
-  }
-
-  /** Lets the first save wait in the database. */
-  async function holdFirstSave() {
-    const holder = new pg.Client(url);
-    holder.on("error", printed);
-    await holder.connect();
-    await holder.query(`${delayFirstSave} select pg_advisory_lock(1)`);
-    const locks = () => query("select from pg_locks where locktype = 'advisory'");
-
-    return {
-      whenWaiting: () => eventually(locks).toHaveLength(2),
-      /** Resolves when the transaction of that save has ended. */
-      async release() {
-        await holder.end();
-        await eventually(locks).toHaveLength(0);
-      },
-    };
-  }
-
-  return { postgres, cluster, backend, query, openTab, savedLanes, holdFirstSave };
+  return { ...database, cluster, backend, openTab: () => openBoard(cluster.url) };
 }
 
 /** Sets the wall clock of all nodes forward. */
@@ -118,82 +58,90 @@ function skipTime(ms: number): void {
 }
 
 describe.skipIf(missing)("the recipe of the board, on three nodes", () => {
-  it("shows a move at once, takes a refused one back, and saves all moves while a node fails", async () => {
-    const { cluster, openTab, savedLanes } = await startBoard();
+  it("saves all moves while a node fails, writes only their rows, and loads exactly what it has saved", async () => {
+    const { cluster, openTab, saved, query } = await startBoard();
     const tabs = [await openTab(), await openTab(), await openTab()] as const;
-    const [{ board, moveCard }] = tabs;
     expect(cluster.nodesInUse).toBe(3);
-    expect(board.state?.lanes.todo).toEqual(range(1, 2_000));
-    expect(board.state?.titles[2_000]).toBe("Card 2000");
+    await expect(tabs[0].move(9_999, "done")).rejects.toMatchObject({ reason: "no such card" });
 
-    const refused = moveCard({ id: 9_999, lane: "done", beforeId: null });
-    expect(board.state?.lanes.done).toEqual([9_999]);
-    await expect(refused).rejects.toMatchObject({ reason: "no such card" });
-    expect(board.state?.lanes.done).toEqual([]);
-
-    async function moveAll(tab: Tab, ids: number[], lane: keyof Lanes, beforeId: number | null) {
-      for (const id of ids) await tab.moveCard({ id, lane, beforeId });
+    const { cards } = await saved();
+    async function moveAll({ move }: (typeof tabs)[0], ids: number[], lane: Lane) {
+      for (const id of ids) {
+        await move(id, lane, id / 7);
+        cards[id] = { id, title: `Card ${id}`, lane, position: id / 7 };
+      }
     }
     await Promise.all([
-      moveAll(tabs[0], range(1, 30), "doing", null),
-      // Card 500 is in another lane, so these go last.
-      moveAll(tabs[1], range(31, 60), "done", 500),
-      // The last of these is dropped on itself.
-      moveAll(tabs[2], [...range(1_971, 2_000), 61], "todo", 61),
+      moveAll(tabs[0], range(1, 30), "doing"),
+      moveAll(tabs[1], range(31, 60), "done"),
+      moveAll(tabs[2], range(1_971, 2_000), "todo"),
       cluster.failNode(),
     ]);
 
-    const lanes = {
-      todo: [...range(1_971, 2_000), ...range(61, 1_970)],
-      doing: range(1, 30),
-      done: range(31, 60),
-    };
-    for (const tab of tabs) await eventually(() => tab.board.state?.lanes).toEqual(lanes);
-    await eventually(savedLanes).toEqual(lanes);
+    for (const { state } of tabs) await eventually(state).toEqual({ cards });
+    await eventually(saved).toEqual({ cards });
+
+    const written = await query("select from cards where xmin <> (select xmin from cards where id = 100)");
+    expect(written).toHaveLength(90);
+
+    const { loadBoard } = await cluster.load<Database>("database.ts");
+    expect(await loadBoard("board:launch")).toEqual({ cards });
   });
 
   it("saves a board that never rests", async () => {
-    const { openTab, savedLanes } = await startBoard();
-    const { moveCard } = await openTab();
+    const { openTab, laneOf } = await startBoard();
+    const { move } = await openTab();
 
     await eventually(async () => {
-      await moveCard({ id: 1, lane: "done", beforeId: null });
-      return savedLanes();
-    }).toMatchObject({ done: [1] });
+      await move(1, "done", performance.now());
+      return laneOf(1);
+    }).toBe("done");
   });
 
-  it("repeats the save of a failed node, and ignores the first attempt when it arrives last", async () => {
-    const { cluster, openTab, savedLanes, holdFirstSave } = await startBoard();
-    const firstSave = await holdFirstSave();
-    const { moveCard } = await openTab();
+  it.each([
+    ["older", [1, 2], "todo"],
+    ["newer", [2, 1], "doing"],
+  ] as const)(
+    "keeps the newer of two overlapping saves, if the %s one has the lock",
+    async (_, revisions, lane) => {
+      const { cluster, query, saved, laneOf, holdNextSave } = await startBoard();
+      const { saveBoard } = await cluster.load<Database>("database.ts");
+      const topic = "board:launch";
+      const before = await saved();
+      const moved: Card = { id: 1, title: "Card 1", lane: "doing", position: 1 };
 
-    await moveCard({ id: 1, lane: "doing", beforeId: null });
-    await firstSave.whenWaiting();
-    // Any of the nodes can have the task.
-    for (let count = 0; count < 3; count++) await cluster.failNode();
-    await eventually(savedLanes).toMatchObject({ doing: [1], done: [] });
+      const held = await holdNextSave("after");
+      const first = saveBoard({
+        topic,
+        state: { cards: { ...before.cards, 1: moved } },
+        revision: revisions[0],
+      });
+      await held.whenWaiting();
 
-    await moveCard({ id: 1, lane: "done", beforeId: null });
-    await eventually(savedLanes).toMatchObject({ doing: [], done: [1] });
+      // In the snapshot of this statement, no row differs.
+      const second = saveBoard({ topic, state: before, revision: revisions[1] });
+      await eventually(() => query("select from pg_locks where not granted")).toHaveLength(2);
 
-    await firstSave.release();
-    expect(await savedLanes()).toMatchObject({ doing: [], done: [1] });
-  });
+      await held.release();
+      await Promise.all([first, second]);
+      expect(await laneOf(1)).toBe(lane);
+    },
+  );
 
   it("works while the database is away, ends only after its save, and loads what it has saved", async () => {
-    const { postgres, backend, query, openTab, savedLanes, holdFirstSave } = await startBoard();
+    const { postgres, backend, query, openTab, saved, laneOf, holdNextSave } = await startBoard();
     const stateOf = (boardId: string) => backend.publisher.room(`board:${boardId}`).state();
-    await query("insert into boards (id) values ('unchanged'), ('unopened')");
-    const firstSave = await holdFirstSave();
+    await query("insert into boards (topic) values ('board:unchanged'), ('board:unopened')");
+    const firstSave = await holdNextSave();
     const tab = await openTab();
     const unchanged = tab.client.channel("board:unchanged");
     await unchanged.join();
 
-    // The database stops in the middle of a transaction.
-    await tab.moveCard({ id: 1, lane: "done", beforeId: null });
+    // The database stops in the middle of a save.
+    await tab.move(1, "done");
     await firstSave.whenWaiting();
     await postgres.stop("fast");
-    await tab.moveCard({ id: 2, lane: "done", beforeId: 1 });
+    await tab.move(2, "done");
 
     await tab.board.leave();
     await unchanged.leave();
@@ -206,7 +154,7 @@ describe.skipIf(missing)("the recipe of the board, on three nodes", () => {
     }).toBeGreaterThan(11);
     skipTime(expiryMs);
     await eventually(() => stateOf("unchanged")).toBeUndefined();
-    expect(await stateOf("launch")).toMatchObject({ lanes: { done: [2, 1] } });
+    expect(await stateOf("launch")).toMatchObject({ cards: { 2: { lane: "done" } } });
 
     const unopened = tab.client.channel("board:unopened");
     const joining = unopened.join();
@@ -215,7 +163,7 @@ describe.skipIf(missing)("the recipe of the board, on three nodes", () => {
     await postgres.start();
     await joining;
     skipTime(60_000); // The longest pause between two attempts.
-    await eventually(savedLanes).toMatchObject({ done: [2, 1] });
+    await eventually(() => laneOf(2)).toBe("done");
 
     await eventually(() => {
       skipTime(expiryMs);
@@ -223,20 +171,27 @@ describe.skipIf(missing)("the recipe of the board, on three nodes", () => {
     }).toBeUndefined();
 
     const next = await openTab();
-    expect(next.board.state?.lanes).toEqual({ todo: range(3, 2_000), doing: [], done: [2, 1] });
-    await next.moveCard({ id: 3, lane: "done", beforeId: 1 });
-    await eventually(savedLanes).toMatchObject({ done: [2, 3, 1] });
+    expect(next.state()).toEqual(await saved());
+    await next.move(3, "done");
+    await eventually(() => laneOf(3)).toBe("done");
   });
 
-  it("shows each card of the backend once, and refuses an unknown board", async () => {
-    const { backend, openTab } = await startBoard();
+  it("shows each card of the backend once, reports across boards, and refuses an unknown board", async () => {
+    const { backend, openTab, query, saved, report } = await startBoard();
+    await query("insert into boards (topic) values ('board:small')");
+    await backend.addCard("board:launch", "Before the room");
+    const { state, client, move } = await openTab();
+    await backend.addCard("board:launch", "In the room");
+    await backend.addCard("board:small", "The only one");
 
-    await backend.addCard("launch", "Before the room");
-    const { board, client } = await openTab();
-    await backend.addCard("launch", "In the room");
+    await eventually(state).toEqual(await saved());
+    expect(state()?.cards[2_002]).toEqual({ id: 2_002, title: "In the room", lane: "todo", position: 2_002 });
 
-    await eventually(() => board.state?.lanes.todo).toEqual(range(1, 2_002));
-    expect(board.state?.titles).toMatchObject({ 2001: "Before the room", 2002: "In the room" });
+    await move(1, "done");
+    await eventually(report).toEqual([
+      { board: "board:launch", open: "2001" },
+      { board: "board:small", open: "1" },
+    ]);
     await expect(client.channel("board:other").join()).rejects.toMatchObject({ reason: "no such board" });
   });
 });

@@ -25,7 +25,12 @@ export async function pictureOfTabs(name: string, tabs: readonly (readonly [Page
 
   // Playwright cannot write WebP, but Chromium can.
   const devTools = await context.newCDPSession(sheet);
-  const options = { format: "webp", quality: 90, clip: { ...clip, scale: 1 } } as const;
+  const options = {
+    format: "webp",
+    quality: 90,
+    clip: { ...clip, scale: 1 },
+    captureBeyondViewport: true,
+  } as const;
   const { data } = await devTools.send("Page.captureScreenshot", options);
   writeFileSync(new URL(`../../../docs/images/${name}.webp`, import.meta.url), data, "base64");
   await sheet.close();

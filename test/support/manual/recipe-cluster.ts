@@ -178,7 +178,7 @@ export class RecipeCluster {
 }
 
 /** The blocks of a page that begin with the name of a file. */
-function filesOf(page: string): Record<string, string> {
+export function filesOf(page: string): Record<string, string> {
   const files: Record<string, string> = {};
   for (const { text } of codeBlocks(page)) {
     const [, name] = /^\/\/ (\S+\.(?:tsx?|mts))\n/.exec(text) ?? [];
