@@ -279,6 +279,67 @@ describe("after a restore", () => {
     expect(table.calls).toEqual([]);
   });
 
+  it.each([
+    ["has an idle period", 600_000, "ok"],
+    ["couldn't reach the store", 0, "fails"],
+  ] as const)("the only node left notices it, although it %s", async (_name, idlePeriodMs, access) => {
+    cluster().idlePeriodMs = idlePeriodMs;
+    const nodes = await cluster().startThree(board());
+    const [owner, witness, third] = await cluster().ownerAndOthers(() => call(nodes[0], "add", "old"));
+    await pass(6_000);
+    const restore = await backUp(cluster());
+
+    witness.storeAccess = access;
+    await pass(3_000);
+    await call(owner, "add", "new");
+    await pass(10_000);
+    for (const node of [owner, third]) node.kill();
+    await restore();
+    witness.storeAccess = "ok";
+
+    await expect(call(witness, "add", "refused")).rejects.toThrow("room restored");
+    expect(table.cardsOf(TOPIC)).toEqual(["old", "new"]);
+  });
+
+  it("overwrite also works for an ended room that no node has checked", async () => {
+    const node = await rollBack(moments["has ended, and waits for its save"], async () => {
+      const restore = await backUp(cluster());
+      return async () => {
+        await stopAll();
+        await restore();
+        await markRestored();
+        return cluster().start(board());
+      };
+    });
+
+    expect(await resolve(node, "overwrite")).toEqual({ resolved: 1 });
+    await passInLeaps(70_000);
+    expect([table.cardsOf(TOPIC), table.ignored]).toEqual([["old"], 0]);
+  });
+
+  it("a task that was running in the backup can't change the room", async () => {
+    const mailing = board()
+      .action("mail", (room) => room.start("mail"))
+      .task("mail", (task) =>
+        delay(2_500).then(() => task.update((room) => void room.state.cards.push("mail"))),
+      );
+    const node = await cluster().start(mailing);
+    await call(node, "add", "old");
+    await pass(3_000);
+    await call(node, "mail");
+    const restore = await backUp(cluster());
+    await pass(8_000);
+
+    await restore();
+    await node.join(TOPIC);
+    await pass(15_000);
+    expect(await settled(node.endpoint.room(TOPIC).state())).toEqual({ cards: ["old"] });
+
+    await resolve(node, "overwrite");
+    await pass(8_000);
+    expect(table.cardsOf(TOPIC)).toEqual(["old", "mail"]);
+  });
+
   it("rooms set chooses its state", async () => {
     const node = await rolledBack();
     await expect(call(node, "read")).rejects.toThrow(/room restored/);
@@ -324,6 +385,18 @@ describe("after a restore", () => {
 });
 
 describe("a store that fails, and returns in a new epoch with all its data", () => {
+  it("isn't taken for a restore by nodes with an idle period", async () => {
+    cluster().idlePeriodMs = 60_000;
+    const nodes = await cluster().startThree(board());
+    await pass(20_000);
+    await call(nodes[0], "add", "old");
+    await pass(5_000);
+
+    cluster().storeEpoch = "after the crash";
+    await passInLeaps(200_000);
+    expect(nodes.flatMap(({ log }) => log).join()).not.toMatch(/restored/);
+  });
+
   const cases = Object.entries(moments).flatMap(([moment, prepare]) =>
     [1_000, 120_000].map((ms) => [moment, ms, prepare] as const),
   );

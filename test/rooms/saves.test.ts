@@ -347,6 +347,17 @@ describe("a node that stops with the memory store", () => {
     expect([table.cardsOf(TOPIC), node.log]).toEqual([["a", "b"], []]);
   });
 
+  it("tries a save again that has failed before", async () => {
+    const node = await cluster().start(board());
+    await call(node, "add", "a");
+    table.isDown = true;
+    await pass(5_000);
+    table.isDown = false;
+
+    await settled(node.endpoint.stop(), 500);
+    expect(table.cardsOf(TOPIC)).toEqual(["a"]);
+  });
+
   it.each([
     ["fails", () => Promise.reject(new Error("no")), 500],
     ["hangs", forEver, 5_500],

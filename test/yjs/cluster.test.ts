@@ -6,6 +6,7 @@ import { stateOf } from "../../src/yjs/document-state.js";
 import { docOf, fromBase64, toBase64 } from "../../src/yjs/protocol.js";
 import { type DocumentOptions, editDocument, readDocument, withDocument } from "../../src/yjs.js";
 import {
+  delay,
   forEver,
   pass,
   passInLeaps,
@@ -141,6 +142,21 @@ describe("save", () => {
     expect(saves).toEqual(["a", "ab"]);
   });
 
+  it("keeps an idle document until it has succeeded", async () => {
+    let row: Y.Doc | undefined;
+    const save = (_topic: string, doc: Y.Doc) => delay(30_000).then(() => (row = doc));
+    const node = await cluster().start(notes({ load: () => row, save, idleMs: 1_000 }));
+    await settled(prepend(node, "word"));
+
+    await pass(25_000);
+    expect([await textAt(node), row]).toEqual([expect.stringContaining("word"), undefined]);
+    await pass(15_000);
+    expect([await textAt(node), row?.getText().toString()]).toEqual([
+      undefined,
+      expect.stringContaining("word"),
+    ]);
+  });
+
   describe("of a document that the last release has stored", () => {
     const stored = (fields: object, job?: string) =>
       JSON.stringify({
@@ -150,6 +166,17 @@ describe("save", () => {
         idleAfterMs: 10_000,
         jobs: job === undefined ? [] : [{ name: job, atMs: Date.now() + 1_000 }],
       });
+
+    it("holds back the next load if its room has expired", async () => {
+      let row: Y.Doc | undefined;
+      const save = (_topic: string, doc: Y.Doc) => delay(2_000).then(() => (row = doc));
+      const node = await cluster().start(notes({ load: () => row, save }));
+      const line = { ...JSON.parse(stored({ unsavedEdits: 1 }, "doc_last_save")), ended: "a-1" };
+      await settled(node.endpoint.storedRooms.import(JSON.stringify(line)));
+
+      await node.join("room:1");
+      expect(await textAt(node)).toBe("text");
+    });
 
     it.each([
       ["with its timer", { unsavedEdits: 1, isSaving: true }, "doc_save_due", ["text"]],

@@ -10,7 +10,7 @@ import { documentProvider } from "../../src/yjs-client.js";
 import { speedUpTime } from "../support/fast-time.js";
 import { Prng } from "../support/prng.js";
 import { isThorough, slowTest } from "../support/rounds.js";
-import { deferred, until } from "../support/wait.js";
+import { until } from "../support/wait.js";
 import { backUp, docWith, eventually, saved, start, statesOf } from "./site.js";
 
 describe("a provider", () => {
@@ -351,34 +351,6 @@ describe("the server", () => {
     await eventually(site.storedText).toBeUndefined();
     await eventually(() => calls).toEqual(["only in the room"]);
     expect(site.logger.error).not.toHaveBeenCalled();
-  });
-
-  slowTest("loads an idle document again only after its last save", async () => {
-    speedUpTime(5);
-    const store = memoryStore();
-    const earlier = await start({}, { store });
-    const ada = await earlier.synced("ada");
-    ada.text.insert(0, "only in the room");
-    await saved(ada.provider);
-    await earlier.stop();
-
-    let row: Y.Doc | undefined;
-    const database = deferred();
-    const save = async (_topic: string, doc: Y.Doc) => {
-      await database.promise;
-      row = doc;
-    };
-    const site = await start({ load: () => row, save, idleMs: 1_000 }, { store });
-    (await site.synced("bob")).provider.destroy();
-    await eventually(site.storedText).toBeUndefined();
-
-    const eve = site.synced("eve");
-    await eventually(() => site.logger.warn).toHaveBeenCalledWith(
-      expect.stringContaining("final task"),
-      expect.objectContaining({ name: "doc_last_save" }),
-    );
-    database.resolve();
-    expect((await eve).text.toString()).toBe("only in the room");
   });
 
   it("runs a save that is due before it stops with the memory store", async () => {

@@ -188,7 +188,7 @@ export class JobChanges {
     limitErrors(jobs);
   }
 
-  /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. A room on hold starts only its check. */
+  /** Renews the leases of this node, and takes the tasks that are new or whose node has failed. A room on hold runs only its check. */
   leaseTasks(freeTasks: number, isOnHold: boolean): void {
     const nowMs = this.#nowMs;
 
@@ -200,6 +200,11 @@ export class JobChanges {
       const isStillSet = this.#room.jobs.get(idOf(job)) === job;
       if (!isStillSet || !this.#writer.definition.tasks.has(job.name)) continue;
 
+      if (isOnHold && !isCheck(job)) {
+        if (job.lease !== undefined) this.#setTask(waitingJob(job, nowMs));
+        continue;
+      }
+
       if (job.lease !== undefined && this.#writer.holdsLease(job.lease.id)) {
         if (renewalAtMs(job) <= nowMs) this.#renewLease(job, this.#writer.runningMsOf(job.lease.id));
         continue;
@@ -207,7 +212,7 @@ export class JobChanges {
 
       const hasCapacity = this.newTasks < Math.min(freeTasks, NEW_TASKS_MAX);
       const isDue = this.#writer.isSuccessorFor(job) || this.#writer.dueAtMsOf(job) <= nowMs;
-      if (!hasCapacity || !isDue || (isOnHold && !isCheck(job))) continue;
+      if (!hasCapacity || !isDue) continue;
 
       // A lease also runs out while the store is unreachable, which says nothing about the task.
       const hasLostNode = job.lease !== undefined && !this.#writer.hasStoreFailedLately;

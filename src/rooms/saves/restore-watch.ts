@@ -1,8 +1,11 @@
+import type { PubSub } from "../../channels/delivery/pubsub.js";
 import { SingleFlight } from "../../shared/single-flight.js";
 import type { Ids, RoomContext } from "../room-context.js";
 import { RESTORES_KEY } from "../storage/system-keys.js";
 import { readSystemRecord, type SystemRecord, writeSystemRecord } from "../storage/system-records.js";
 import type { RoomStore } from "../store.js";
+
+const TOPIC = "phx_restores";
 
 /** The interval at which each node reads the record, unless the idle period of the engine is longer. While rooms save, it's renewed as often. */
 const PERIOD_MS = 2_000;
@@ -40,8 +43,8 @@ export const NO_RESTORES: Restores = {
 interface WatchingNode {
   /** See `Restores.patterns`. */
   readonly patterns: readonly string[];
+  readonly pubsub: PubSub;
   isAlone(): boolean;
-  idlePeriodMs(): number;
 }
 
 /**
@@ -49,7 +52,7 @@ interface WatchingNode {
  * they save. If the store still has the last renewal that they saw, it has forgotten no save. See decision 35.
  */
 export class RestoreWatch {
-  /** As this node has last read or written it. */
+  /** As this node has last read or written it, with any renewal that it has heard of since. */
   known: Restores | undefined = undefined;
   readonly #store: RoomStore;
   readonly #context: RoomContext;
@@ -58,7 +61,7 @@ export class RestoreWatch {
   /** When the look began that has set `known`. Monotonic, like the next time. */
   #lookedAtMs = Number.NEGATIVE_INFINITY;
   #undecidedSinceMs: number | undefined = undefined;
-  /** The same moment, by the store's clock. */
+  /** Up to when this node knows of all renewals, by the store's clock. */
   #knownAtMs = 0;
   /** The next look renews a record that is older than this. */
   #renewalNeededMs = 0;
@@ -69,6 +72,28 @@ export class RestoreWatch {
     this.#node = node;
   }
 
+  async start(): Promise<void> {
+    if (this.#node.patterns.length > 0) await this.#node.pubsub.subscribe(TOPIC, this);
+  }
+
+  stop(): void {
+    this.#node.pubsub.unsubscribe(TOPIC, this);
+  }
+
+  /** Another node has renewed the record. This one may not read it before the next epoch, as during an idle period. */
+  receive({ payload }: { readonly payload: unknown }): void {
+    // Only nodes can publish on this topic.
+    const { storeEpoch, renewedAtMs, restoredAtMs } = payload as Restores;
+    const { known } = this;
+
+    if (known?.storeEpoch !== storeEpoch || known.restoredAtMs !== restoredAtMs) {
+      this.#lookedAtMs = Number.NEGATIVE_INFINITY;
+    } else if (renewedAtMs > known.renewedAtMs) {
+      this.known = { ...known, renewedAtMs };
+      this.#knownAtMs = Math.max(this.#knownAtMs, renewedAtMs);
+    }
+  }
+
   /** Undefined until this node has learnt how the store has come to this epoch. */
   restoredAtMsIn(storeEpoch: string): number | undefined {
     return this.known?.storeEpoch === storeEpoch ? this.known.restoredAtMs : undefined;
@@ -76,7 +101,7 @@ export class RestoreWatch {
 
   /** Call it regularly. Rejects if the store fails. */
   async keep(): Promise<void> {
-    const periodMs = Math.max(PERIOD_MS, this.#node.idlePeriodMs());
+    const periodMs = Math.max(PERIOD_MS, this.#node.pubsub.idlePeriodMs);
     const isDue = this.#context.clock.monotonic() >= this.#lookedAtMs + periodMs;
     if (this.#node.patterns.length > 0 && isDue) await this.look();
   }
@@ -106,10 +131,12 @@ export class RestoreWatch {
   async #lookOnce(): Promise<void> {
     const { clock, ids, logger } = this.#context;
     const [beganAtMs, nowMs] = [clock.monotonic(), Math.floor(clock.now())];
+    // A renewal that is announced during the read may be missing from it.
+    const { known } = this;
     const { stored, storeEpoch } = await readWithEpoch(this.#store);
     const last = stored?.value ?? { ...NO_RESTORES, storeEpoch };
 
-    const isRestored = this.#judge(last, storeEpoch);
+    const isRestored = this.#judge(known, last, storeEpoch);
     if (isRestored === undefined) return;
 
     const patterns = [...new Set([...last.patterns, ...this.#node.patterns])];
@@ -123,10 +150,14 @@ export class RestoreWatch {
     // After a conflict, the next look shows what the other node has written.
     if (!isCurrent && !(await writeSystemRecord(this.#store, RESTORES_KEY, stored, { value }, ids))) return;
 
+    const heard = this.known === known ? undefined : this.known;
     this.known = value;
     this.#lookedAtMs = beganAtMs;
     this.#knownAtMs = nowMs;
     this.#undecidedSinceMs = undefined;
+
+    if (heard?.storeEpoch === storeEpoch) this.receive({ payload: heard });
+    if (!isCurrent) this.#node.pubsub.sendToOthers(TOPIC, "renewed", value);
 
     if (isRestored)
       logger.warn("the store may have been restored, so each room compares itself with what it loads", {
@@ -135,9 +166,7 @@ export class RestoreWatch {
   }
 
   /** Whether the store may have gone back in time, and `last` doesn't say so yet. Undefined: another node may know. */
-  #judge(last: Restores, storeEpoch: string): boolean | undefined {
-    const { known } = this;
-
+  #judge(known: Restores | undefined, last: Restores, storeEpoch: string): boolean | undefined {
     if (known !== undefined && last.restoredAtMs <= known.restoredAtMs) {
       // Another node may have renewed the record in the new epoch, and known less than this one.
       const keptMs = last.storeEpoch === known.storeEpoch ? last.renewedAtMs : last.keptUntilMs;

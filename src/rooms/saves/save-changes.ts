@@ -56,9 +56,10 @@ export class SaveChanges {
     const dueAtMs = isRestored ? this.#nowMs : unplannedSaveAtMs(base, this.#save);
     if (dueAtMs === undefined) return;
 
-    // The last state of an ended room must not get a higher revision than the changes of the next room.
+    // The last state of an ended room must not outrank the changes of the next room, unless an operator has chosen it.
     const hasEnded = endedTopicOf(topic) !== undefined;
-    this.#raiseRevision(hasEnded ? base.committedAtMs : this.#nowMs);
+    const isChosen = !isRestored && base.saves !== undefined;
+    this.#raiseRevision(hasEnded && !isChosen ? base.committedAtMs : this.#nowMs);
 
     const found = this.#find();
     const key = this.#keyAfter(base.saves, isRestored, found?.key ?? "");
