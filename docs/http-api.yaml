@@ -443,6 +443,7 @@ components:
       properties:
         topic: { type: string }
         hasEnded: { type: boolean, description: Only tasks of the room are left }
+        isOnHold: { type: boolean, description: Set while a restored room waits for rooms/resolve }
         bytes: { type: integer }
         stateVersion: { type: integer }
         revision: { type: integer }

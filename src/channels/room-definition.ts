@@ -53,8 +53,8 @@ interface DocumentSave {
   inTurn(task: UntypedTask, attempt: () => Promise<void>): Promise<void>;
 }
 
-/** The name of the task behind `.save(…)`. */
-export const SAVE_TASK = "save";
+/** The task behind `.save(…)`. Code without the hook doesn't know this name, so it can't finish the task, or let its room expire. */
+export const SAVE_TASK = "phx_save";
 
 /** Runs one attempt at a save. The task of a save gets it as its second argument, and no other task gets one. */
 export type SaveAttempt = (task: UntypedTask) => Promise<void>;

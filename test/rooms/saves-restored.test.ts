@@ -133,6 +133,7 @@ describe.each(Object.entries(restores))("a store that is restored %s", (_how, ta
           .nodes.flatMap(({ log }) => log)
           .join(),
       ).toMatch(/simurgh rooms resolve/);
+      expect((await settled(node.endpoint.storedRooms.list())).rooms).toMatchObject([{ isOnHold: true }]);
       expect(await resolve(node, "give-up")).toEqual({ resolved: 0 });
       return node;
     }
@@ -257,7 +258,7 @@ describe("after a restore", () => {
     await call(node, "add", "new");
     await pass(3_000);
 
-    const jobs = [{ name: "save", status: "given up", atMs: Date.now() }];
+    const jobs = [{ name: "phx_save", status: "given up", atMs: Date.now() }];
     const line = JSON.stringify({ topic: TOPIC, ended: "a-1", state: { cards: ["old"] }, jobs });
     await settled(node.endpoint.storedRooms.import(line));
     await pass(3_000);

@@ -144,6 +144,32 @@ describe("a save follows", () => {
   });
 });
 
+describe("after a rollback to code with its own task named save", () => {
+  it.each(["the hook returns", "an operator gives the save up"])(
+    "an unsaved room stays until %s",
+    async (until) => {
+      cluster().storeName = "shared";
+      const first = await cluster().start(board({ idleMs: 5_000 }));
+      await call(first, "add", "a");
+      await settled(first.endpoint.stop());
+
+      const old = await cluster().start(
+        boardChannel(table.load, { idleMs: 5_000 }).task("save", async () => {}),
+      );
+      await passInLeaps(90_000);
+      expect(await stateOf(old)).toEqual({ cards: ["a"] });
+
+      if (until === "the hook returns") await cluster().start(board({ idleMs: 5_000 }));
+      else await settled(old.endpoint.storedRooms.resolve(TOPIC, "give-up"));
+      await pass(30_000);
+      expect([await stateOf(old), table.cardsOf(TOPIC)]).toEqual([
+        undefined,
+        until === "the hook returns" ? ["a"] : undefined,
+      ]);
+    },
+  );
+});
+
 describe("no save follows", () => {
   it.each([
     ["loads", () => board({ idleMs: 5_000 })],
@@ -213,9 +239,9 @@ describe("a save that fails", () => {
     expect(onError).toHaveBeenCalledWith(new Error("the database is down"), {
       kind: "task",
       topic: TOPIC,
-      event: "save",
+      event: "phx_save",
     });
-    expect(node.log[0]).toMatch(/task crashed.*"name":"save".*the database is down/);
+    expect(node.log[0]).toMatch(/task crashed.*"name":"phx_save".*the database is down/);
     expect(node.endpoint.stats().rooms?.save_failures_total).toBe(table.calls.length);
     expect(new Set(table.calls.map(({ revision }) => revision)).size).toBe(1);
 
@@ -293,7 +319,7 @@ describe("a save that fails", () => {
 
       expect(await settled(node.endpoint.storedRooms.resolve("room:*", "give-up"))).toEqual({ resolved: 1 });
       expect(await jobsOf(node)).toMatchObject([
-        { name: "save", status: "given up", lastError: "Error: no" },
+        { name: "phx_save", status: "given up", lastError: "Error: no" },
       ]);
       return node;
     }
@@ -367,7 +393,7 @@ describe("a node that stops with the memory store", () => {
     await call(node, "add", "a");
 
     await settled(node.endpoint.stop(), limitMs);
-    expect(node.log.at(-1)).toMatch(/lost with the memory store.*"name":"save"/);
+    expect(node.log.at(-1)).toMatch(/lost with the memory store.*"name":"phx_save"/);
   });
 });
 
@@ -375,14 +401,13 @@ describe("misuse", () => {
   it.each<[() => unknown, RegExp]>([
     [() => channel().save(async () => {}), /call \.state\(…\) before it/],
     [() => board().save(async () => {}), /save was called twice/],
-    [() => board().task("save", async () => {}), /two timers or tasks named "save"/],
     [() => boardChannel(table.load).save({} as never), /save has no handler/],
   ])("is refused at the start: %#", (define, message) => {
     expect(define).toThrow(message);
   });
 
   it.each(["start", "cancel"] as const)("room.%s can't touch the save", async (method) => {
-    const node = await cluster().start(board().action("touch", (room) => room[method]("save")));
+    const node = await cluster().start(board().action("touch", (room) => room[method]("phx_save")));
     await call(node, "add", "a");
 
     expect((await call(node, "touch")).response).toEqual({ reason: "action crashed" });

@@ -8,14 +8,16 @@ import { asOneLine } from "../../system/output.js";
 import { table } from "../commands/fleet.js";
 
 export function listTable(rooms: readonly RoomSummary[]): string {
-  const rows = rooms.map(({ topic, hasEnded, bytes, stateVersion, revision, changedAtMs, givenUp }) => [
-    hasEnded ? `${topic} (ended)` : topic,
-    bytes,
-    stateVersion,
-    revision,
-    timeOf(changedAtMs),
-    givenUp,
-  ]);
+  const rows = rooms.map(
+    ({ topic, hasEnded, isOnHold, bytes, stateVersion, revision, changedAtMs, givenUp }) => [
+      topic + (hasEnded ? " (ended)" : "") + (isOnHold ? " (on hold)" : ""),
+      bytes,
+      stateVersion,
+      revision,
+      timeOf(changedAtMs),
+      givenUp,
+    ],
+  );
   return safeTable(["TOPIC", "BYTES", "VERSION", "REVISION", "CHANGED", "GIVEN UP"], rows);
 }
 

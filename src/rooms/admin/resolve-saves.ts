@@ -55,7 +55,7 @@ export async function resolveSaves(
       if (base?.status !== "open") return undefined;
 
       const resolved =
-        choice === "give-up" ? withoutStuckSave(room, base, restores, nowMs) : withChoice(room, base, nowMs);
+        choice === "give-up" ? withoutStuckSave(room, base, nowMs) : withChoice(room, base, nowMs);
       return resolved && { ...resolved, version, tag };
     });
     return record === undefined ? 0 : 1;
@@ -74,14 +74,9 @@ export async function resolveSaves(
   return { resolved: await countInRooms(host, pattern, "resolved", resolveIn) };
 }
 
-function withoutStuckSave(
-  room: string,
-  base: StoredRecord,
-  restores: Restores,
-  nowMs: number,
-): StoredRecord | undefined {
+function withoutStuckSave(room: string, base: StoredRecord, nowMs: number): StoredRecord | undefined {
   const isStuck = ({ name, key, lastError, dueAtMs }: Job): boolean =>
-    (name === DOCUMENT_SAVE_TASK || (name === SAVE_TASK && hasSave(room, restores))) &&
+    (name === SAVE_TASK || name === DOCUMENT_SAVE_TASK) &&
     key === "" &&
     (lastError !== undefined || dueAtMs < nowMs - OVERDUE_MS);
 

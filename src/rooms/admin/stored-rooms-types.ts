@@ -61,6 +61,8 @@ export interface RoomSummary {
   readonly topic: string;
   /** True: only tasks of the room are left. */
   readonly hasEnded: boolean;
+  /** Set while a restored room waits for `resolve`. A room that no node has opened since the restore hasn't been checked yet. */
+  readonly isOnHold?: true;
   /** The size of the state as JSON. */
   readonly bytes: number;
   /** The version that the application has given to the shape of the state. */

@@ -61,12 +61,9 @@ async function check({ initialState }: RoomDefinition, { topic, key, state }: Un
   if (!(loaded instanceof Reply) && isDeepStrictEqual(asJson(loaded), asJson(state))) return;
   if (key === checkKeys.reload) throw new OutdatedRoom();
 
-  const fix =
-    "run simurgh rooms resolve: overwrite saves the room over your tables, and reload drops it for what it loads";
-  throw new SimurghError(
-    "room_unavailable",
-    `the store may have been restored, and ${topic} differs from what it loads, so it's on hold; ${fix}`,
-  );
+  const fault =
+    "the room is on hold, because the store may have been restored and the room differs from what it loads";
+  throw new SimurghError("room_unavailable", `${fault}: choose with simurgh rooms resolve`);
 }
 
 function asJson(value: unknown): unknown {

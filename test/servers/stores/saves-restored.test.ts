@@ -122,6 +122,7 @@ for (const lasting of lastingStores) {
       const { add, isSaved, endpoint } = await startNode(lasting.open(thisRelease, target.address), table);
       await expect(add("refused")).rejects.toThrow("room restored");
       expect(table.cards).toEqual(["old", "new"]);
+      expect(await runOn(lasting, target.address, ["rooms", "list"])).toContain("board:1 (on hold)");
 
       expect(await runOn(lasting, target.address, ["rooms", "resolve", "board:*", choice])).toContain(
         "resolved: 1",
