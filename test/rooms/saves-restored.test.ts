@@ -281,9 +281,10 @@ describe("after a restore", () => {
   });
 
   it.each([
-    ["has an idle period", 600_000, "ok"],
-    ["couldn't reach the store", 0, "fails"],
-  ] as const)("the only node left notices it, although it %s", async (_name, idlePeriodMs, access) => {
+    ["has an idle period", 600_000, "ok", undefined],
+    ["couldn't reach the store", 0, "fails", undefined],
+    ["has missed a failover too", 0, "fails", "after a failover"],
+  ] as const)("the only node left notices it, although it %s", async (_name, idlePeriodMs, access, epoch) => {
     cluster().idlePeriodMs = idlePeriodMs;
     const nodes = await cluster().startThree(board());
     const [owner, witness, third] = await cluster().ownerAndOthers(() => call(nodes[0], "add", "old"));
@@ -291,6 +292,7 @@ describe("after a restore", () => {
     const restore = await backUp(cluster());
 
     witness.storeAccess = access;
+    cluster().storeEpoch = epoch;
     await pass(3_000);
     await call(owner, "add", "new");
     await pass(10_000);
@@ -316,6 +318,26 @@ describe("after a restore", () => {
     expect(await resolve(node, "overwrite")).toEqual({ resolved: 1 });
     await passInLeaps(70_000);
     expect([table.cardsOf(TOPIC), table.ignored]).toEqual([["old"], 0]);
+  });
+
+  it("overwrite doesn't rank an ended room whose save was given up above the next room", async () => {
+    table.before = ({ state }) =>
+      state.cards.includes("ended") ? Promise.reject(new Error("no")) : delay(10);
+    const first = await cluster().start(board());
+    await call(first, "add_and_end", "ended");
+    await pass(3_000);
+    await resolve(first, "give-up");
+    await call(first, "add", "live");
+    await passInLeaps(30_000);
+
+    const node = await crashAll(board());
+    await resolve(node, "overwrite");
+    table.before = () => delay(10);
+    await call(node, "read");
+    await pass(5_000);
+    await settled(node.endpoint.storedRooms.retry(TOPIC));
+    await pass(5_000);
+    expect([table.cardsOf(TOPIC), table.ignored]).toEqual([["live"], 1]);
   });
 
   it("a task that was running in the backup can't change the room", async () => {
@@ -386,17 +408,23 @@ describe("after a restore", () => {
 });
 
 describe("a store that fails, and returns in a new epoch with all its data", () => {
-  it("isn't taken for a restore by nodes with an idle period", async () => {
-    cluster().idlePeriodMs = 60_000;
-    const nodes = await cluster().startThree(board());
-    await pass(20_000);
-    await call(nodes[0], "add", "old");
-    await pass(5_000);
+  it.each([false, true])(
+    "isn't taken for a restore during an idle period (a lost message: %s)",
+    async (isLost) => {
+      cluster().idlePeriodMs = 60_000;
+      const nodes = await cluster().startThree(board());
+      await pass(20_000);
+      const [, other] = await cluster().ownerAndOthers(() => call(nodes[0], "add", "old"));
+      other.missesMessages = isLost;
+      await pass(5_000);
+      other.missesMessages = false;
 
-    cluster().storeEpoch = "after the crash";
-    await passInLeaps(200_000);
-    expect(nodes.flatMap(({ log }) => log).join()).not.toMatch(/restored/);
-  });
+      cluster().storeEpoch = "after the crash";
+      await settled(other.core.rooms?.served?.host.restoreWatch.look() ?? expect.fail("no rooms"));
+      await passInLeaps(200_000);
+      expect(nodes.flatMap(({ log }) => log).join()).not.toMatch(/restored/);
+    },
+  );
 
   const cases = Object.entries(moments).flatMap(([moment, prepare]) =>
     [1_000, 120_000].map((ms) => [moment, ms, prepare] as const),

@@ -296,3 +296,43 @@ it("a join waits for the last room's save, and needs no fake time to pass", asyn
   await joined;
   expect(await endpoint.room("counter").state()).toEqual({ count: 1 });
 });
+
+describe("a room with a save", () => {
+  async function open(save: (count: number) => Promise<unknown>) {
+    const counter = channel()
+      .state(() => ({ count: 0 }), { idleMs: DAY_MS })
+      .save(({ state }) => save(state.count))
+      .join()
+      .action("add", (room) => void room.state.count++);
+    const endpoint = createEndpoint({ sockets: { "/socket": socket().channel("counter", counter) } });
+    await connect(endpoint);
+    return { endpoint, room: endpoint.room("counter") };
+  }
+
+  it("saves a second after each change, also after a day has passed", async () => {
+    const saved: number[] = [];
+    const { endpoint, room } = await open(async (count) => saved.push(count));
+
+    await room.call("add");
+    await pass(1_100);
+    expect(saved).toEqual([1]);
+
+    await pass(DAY_MS / 2);
+    await room.call("add");
+    await pass(1_100);
+    expect(saved).toEqual([1, 2]);
+
+    await pass(2 * DAY_MS);
+    expect(await room.state()).toBeUndefined();
+    await endpoint.stop();
+  });
+
+  it("doesn't keep the endpoint from stopping", async () => {
+    const save = vi.fn(() => new Promise((resolve) => setTimeout(resolve, 100)));
+    const { endpoint, room } = await open(save);
+
+    await room.call("add");
+    await endpoint.stop();
+    expect(save).not.toHaveBeenCalled();
+  });
+});

@@ -7,7 +7,7 @@ import type { RoomStore } from "../store.js";
 
 const TOPIC = "phx_restores";
 
-/** The interval at which each node reads the record, unless the idle period of the engine is longer. While rooms save, it's renewed as often. */
+/** The interval at which each node reads the record, unless the engine's idle period is longer. Saves renew it as often. */
 const PERIOD_MS = 2_000;
 
 /** How old a look can be for a save to rely on it. The changes that the save writes have waited as long. */
@@ -40,6 +40,12 @@ export const NO_RESTORES: Restores = {
   patterns: [],
 };
 
+interface Announcement {
+  readonly store: string;
+  /** Undefined: the sender can't judge a new epoch, and asks the others to look. */
+  readonly written: Restores | undefined;
+}
+
 interface WatchingNode {
   /** See `Restores.patterns`. */
   readonly patterns: readonly string[];
@@ -52,7 +58,7 @@ interface WatchingNode {
  * they save. If the store still has the last renewal that they saw, it has forgotten no save. See decision 35.
  */
 export class RestoreWatch {
-  /** As this node has last read or written it, with any renewal that it has heard of since. */
+  /** The latest that this node has read, written or heard of. */
   known: Restores | undefined = undefined;
   readonly #store: RoomStore;
   readonly #context: RoomContext;
@@ -80,18 +86,27 @@ export class RestoreWatch {
     this.#node.pubsub.unsubscribe(TOPIC, this);
   }
 
-  /** Another node has renewed the record. This one may not read it before the next epoch, as during an idle period. */
+  /** Without these messages, a node might not read a renewal before the next epoch, as during an idle period. */
   receive({ payload }: { readonly payload: unknown }): void {
     // Only nodes can publish on this topic.
-    const { storeEpoch, renewedAtMs, restoredAtMs } = payload as Restores;
-    const { known } = this;
+    const { store, written } = payload as Announcement;
+    if (store !== this.#store.identity) return;
 
-    if (known?.storeEpoch !== storeEpoch || known.restoredAtMs !== restoredAtMs) {
-      this.#lookedAtMs = Number.NEGATIVE_INFINITY;
-    } else if (renewedAtMs > known.renewedAtMs) {
-      this.known = { ...known, renewedAtMs };
-      this.#knownAtMs = Math.max(this.#knownAtMs, renewedAtMs);
-    }
+    if (written === undefined) this.#lookedAtMs = Number.NEGATIVE_INFINITY;
+    else this.#learn(written);
+  }
+
+  #learn(written: Restores): void {
+    const { restoredAtMs, renewedAtMs } = this.known ?? NO_RESTORES;
+    if (written.restoredAtMs < restoredAtMs || written.renewedAtMs <= renewedAtMs) return;
+
+    this.known = written;
+    this.#knownAtMs = Math.max(this.#knownAtMs, written.renewedAtMs);
+  }
+
+  #announce(written: Restores | undefined): void {
+    const announcement: Announcement = { store: this.#store.identity, written };
+    this.#node.pubsub.sendToOthers(TOPIC, "restores", announcement);
   }
 
   /** Undefined until this node has learnt how the store has come to this epoch. */
@@ -137,7 +152,7 @@ export class RestoreWatch {
     const last = stored?.value ?? { ...NO_RESTORES, storeEpoch };
 
     const isRestored = this.#judge(known, last, storeEpoch);
-    if (isRestored === undefined) return;
+    if (isRestored === undefined) return this.#announce(undefined);
 
     const patterns = [...new Set([...last.patterns, ...this.#node.patterns])];
     const isCurrent =
@@ -156,8 +171,8 @@ export class RestoreWatch {
     this.#knownAtMs = nowMs;
     this.#undecidedSinceMs = undefined;
 
-    if (heard?.storeEpoch === storeEpoch) this.receive({ payload: heard });
-    if (!isCurrent) this.#node.pubsub.sendToOthers(TOPIC, "renewed", value);
+    if (heard !== undefined) this.#learn(heard);
+    if (!isCurrent) this.#announce(value);
 
     if (isRestored)
       logger.warn("the store may have been restored, so each room compares itself with what it loads", {

@@ -57,11 +57,12 @@ export class SaveChanges {
     if (dueAtMs === undefined) return;
 
     // The last state of an ended room must not outrank the changes of the next room, unless an operator has chosen it.
+    // After a save that was given up, the next room may have begun.
+    const found = this.#find();
     const hasEnded = endedTopicOf(topic) !== undefined;
-    const isChosen = !isRestored && base.saves !== undefined;
+    const isChosen = !isRestored && base.saves !== undefined && found !== undefined;
     this.#raiseRevision(hasEnded && !isChosen ? base.committedAtMs : this.#nowMs);
 
-    const found = this.#find();
     const key = this.#keyAfter(base.saves, isRestored, found?.key ?? "");
     if (found === undefined && hasEnded) this.#rekeyGivenUp(key);
     else if (found?.key !== key) this.#replaceJob(key, dueAtMs);
