@@ -173,6 +173,61 @@ describe("a channel with keep", () => {
   });
 });
 
+describe.each(["cookie", "token"])("an outage that interrupts renewToken(), with a %s", (credential) => {
+  /** Ada has pushed 2 before the outage was noticed, so only the server can tell for whom. She has made 3 in the kept state. */
+  async function interruptSignIn() {
+    const world = createWorld();
+    world.usesTokens = credential === "token";
+    await world.startNode();
+    const tab = world.openTab();
+    const { add } = tab.open();
+    await world.pass(1_500);
+
+    const controller = new AbortController();
+    world.goOffline("everything");
+    void tab.client.renewToken();
+    void add(2, { signal: controller.signal });
+    await world.pass(40_000);
+    void add(3);
+    await world.pass(100);
+    return { world, tab, add, controller };
+  }
+
+  it("tells the page that nothing is stored, and sends the actions later", async () => {
+    const { world, tab } = await interruptSignIn();
+    expect(await world.profile.dump("actions")).toBe("[]");
+    expect(tab.errors).toEqual([expect.stringContaining("renewToken()")]);
+
+    await world.goOnline();
+    expect([(await world.stored()).items, tab.refusals]).toEqual([[2, 3], []]);
+  });
+
+  it("stores the later actions once the first is withdrawn", async () => {
+    const { world, tab, add, controller } = await interruptSignIn();
+    controller.abort();
+    void add(4);
+    await world.pass(100);
+
+    tab.close();
+    world.openTab().open();
+    await world.goOnline();
+    expect((await world.stored()).items).toEqual([3, 4]);
+  });
+
+  it.each([true, false])(
+    "runs no change to the kept state in another organization (identity: %s)",
+    async (hasIdentity) => {
+      const { world, tab } = await interruptSignIn();
+      await world.restart({ hasIdentity });
+      world.cookie = "ada globex";
+      await world.goOnline();
+
+      expect((await world.stored()).items).not.toContain(3);
+      expect(reasons(tab)).toContainEqual([3, "claims changed", false]);
+    },
+  );
+});
+
 describe("two tabs", () => {
   /** Two offline tabs have taken over the items of a closed one. */
   async function takeOver(ids: readonly number[], app?: AppOptions) {
@@ -479,7 +534,7 @@ describe("kept data", () => {
     expect(shown()).toBeUndefined();
 
     await world.pass(2_000);
-    expect((await world.stored()).by[5]).toBe("ada globex");
+    expect([(await world.stored()).by[5], tab.errors]).toEqual(["ada globex", []]);
   });
 
   it("is neither shown nor changed after an offline switch of the params", async () => {

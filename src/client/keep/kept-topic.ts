@@ -105,13 +105,16 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
       });
     }
     this.#keep(push);
+    this.#tellIfUnstored();
   }
 
   admit(push: Push): boolean | ServerReply {
     if (this.#reads > 0 || this.#journal.isBehind) return false;
 
-    const row = this.#entries.get(push)?.row;
-    if (row === undefined) return true;
+    const { row, identity } = this.#entries.get(push) ?? {};
+    // An action that waits behind an unnamed one still belongs to the state in which it was made.
+    if (row === undefined)
+      return identity && this.#unnamed.has(push) && this.#isOther(identity) ? closed("claims changed") : true;
 
     const { terms, point } = this.#topic.queue;
     // Only a room that remembers it may get an action that another tab could send too.
@@ -154,11 +157,15 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     return this.#entries.get(push)?.isOwn === false || !this.#user.tabs.hasLocks;
   }
 
+  #isOther(identity: KeptIdentity): boolean {
+    const { hello } = this.#user.socket.user.owner;
+    return hello !== undefined && !isSameIdentity(identity, hello);
+  }
+
   #objectionTo({ identity, version, epoch, event }: KeptAction): ServerReply | undefined {
     const { terms, point } = this.#topic.queue;
-    const { hello } = this.#user.socket.user.owner;
 
-    if (hello !== undefined && !isSameIdentity(identity, hello)) return closed("claims changed");
+    if (this.#isOther(identity)) return closed("claims changed");
     if (terms === undefined || point === undefined) return undefined;
 
     if (version < terms.oldest) return closed("outdated page");
@@ -206,8 +213,8 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   dropped(push: Push, isReplaced: boolean): void {
     const row = this.#entries.get(push)?.row;
     this.#entries.delete(push);
-    this.#unnamed.delete(push);
     if (row !== undefined) this.#journal.drop(row, isReplaced);
+    if (this.#unnamed.delete(push)) for (const later of [...this.#unnamed]) this.#keep(later);
   }
 
   oldestLingering(queue: string): number | undefined {
@@ -285,6 +292,7 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   wentOffline(): void {
     this.#switching = undefined;
     this.review();
+    this.#tellIfUnstored();
   }
 
   /** Looks for the actions of tabs that have closed. */
@@ -424,6 +432,13 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
     entry.row = { action, stage: "new", isMarked: false };
     this.#release ??= tabs.hold(lockOf(action));
     this.#journal.add(entry.row);
+  }
+
+  /** The kept state's identity can't stand in for an unnamed action's, because the sign-in may have been for another. */
+  #tellIfUnstored(): void {
+    const { error, connection } = this.#user.socket;
+    if (error && !connection.isOpen && this.#unnamed.size > 0 && this.#view.identity)
+      this.#user.fail("the server hasn't answered renewToken(), so changes aren't stored until it does");
   }
 
   #report(

@@ -4,6 +4,7 @@ import { type ChannelOptions, type Client, connect, indexedDb, type Keep } from 
 import { channel, type EndpointOptions, error, refuse, socket } from "../../../src/index.js";
 import { systemClock } from "../../../src/system/clock.js";
 import { turn } from "../../../src/testing/connection.js";
+import { jsonVerifier } from "../../support/auth/json-tokens.js";
 import { Profile } from "../../support/browser/fake-profile.js";
 import { Prng } from "../../support/prng.js";
 import { type RoomCluster, type RoomNode, settled } from "../../support/rooms/room-cluster.js";
@@ -52,6 +53,13 @@ function createApp(world: World, { version = 1, oldestPageVersion, hasIdentity =
   };
   const identity = ({ assigns }: { assigns: Assigns }) => assigns.org;
 
+  if (world.usesTokens) {
+    return socket({
+      auth: { verifier: jsonVerifier },
+      connect: ({ token }) => ({ user: token.subject ?? "", org: String(token.claims.org) }),
+      ...(hasIdentity && { identity }),
+    }).channel("room:*", board);
+  }
   return (hasIdentity ? socket({ ...users, identity }) : socket(users)).channel("room:*", board);
 }
 
@@ -84,7 +92,12 @@ export class Tab {
 
     this.#close = world.profile.openTab(() => {
       const user = statesUser && { user: () => this.user };
-      this.client = connect<App>("ws://board/socket", { transport: this.network.transport, ...user });
+      const token = world.usesTokens && { token: () => world.token };
+      this.client = connect<App>("ws://board/socket", {
+        transport: this.network.transport,
+        ...user,
+        ...token,
+      });
       this.keep = indexedDb({ onError: ({ message }) => this.isClosed || this.errors.push(message) });
     });
   }
@@ -138,6 +151,8 @@ export class World {
   readonly profile = new Profile();
   readonly handled: number[] = [];
   cookie: string | undefined = "ada acme";
+  /** Whether a token says what the cookie does. Set it before the first node starts. */
+  usesTokens = false;
   refusesJoins = false;
   offlineUntilMs = 0;
   #tabs: Tab[] = [];
@@ -146,6 +161,11 @@ export class World {
     this.cluster = cluster;
     this.noise = new Prng(seed, "noise");
     vi.spyOn(Math, "random").mockImplementation(() => this.noise.fraction());
+  }
+
+  get token(): string {
+    const [sub, org] = this.cookie?.split(" ") ?? [];
+    return sub ? JSON.stringify({ sub, org }) : "";
   }
 
   get tabs(): Tab[] {
