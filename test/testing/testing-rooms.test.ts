@@ -328,7 +328,7 @@ describe("a room with a save", () => {
   });
 
   it("doesn't keep the endpoint from stopping", async () => {
-    const save = vi.fn(() => new Promise((resolve) => setTimeout(resolve, 100)));
+    const save = vi.fn(() => deferred().promise);
     const { endpoint, room } = await open(save);
 
     await room.call("add");
