@@ -145,12 +145,16 @@ describe.skipIf(inNats.missing)("a log in a distant NATS", () => {
     expectEntries(await inFewTrips(() => far.log("room:0", 0), 7), writes);
   });
 
-  it("is read within the time of one request if it is long, and has another room between its entries", async () => {
-    const { near } = await start();
-    const writes = await fillLog(near, 10_000, 1);
+  // Each commit of the setup takes two round trips in a row, which adds up to a minute for 10,000 on a busy machine.
+  it.each([2_000, ...releaseVariants(10_000)])(
+    "is read within the time of one request if it has %i entries, and another room between them",
+    async (commits) => {
+      const { near } = await start();
+      const writes = await fillLog(near, commits, 1);
 
-    expectEntries(await near.log("room:0", 0), writes);
-  });
+      expectEntries(await near.log("room:0", 0), writes);
+    },
+  );
 
   it("is read from a cluster", async () => {
     const servers = await startJetStreamCluster(natsServer);
