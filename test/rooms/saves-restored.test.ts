@@ -304,6 +304,32 @@ describe("after a restore", () => {
     expect(table.cardsOf(TOPIC)).toEqual(["old", "new"]);
   });
 
+  it.each([0, 60_000])(
+    "the other nodes notice it, although one that has missed a save looks first (idle period: %i)",
+    async (idlePeriodMs) => {
+      cluster().idlePeriodMs = idlePeriodMs;
+      const nodes = await cluster().startThree(board());
+      const [owner, stale, third] = await cluster().ownerAndOthers(() => call(nodes[0], "add", "old"));
+      await pass(6_000);
+      const restore = await backUp(cluster());
+
+      Object.assign(stale, { missesMessages: true, storeAccess: "fails" });
+      await call(owner, "add", "new");
+      await pass(4_000);
+      for (const node of [owner, third]) node.storeAccess = "fails";
+      await restore();
+
+      Object.assign(stale, { missesMessages: false, storeAccess: "ok" });
+      await settled(stale.core.rooms?.served?.host.restoreWatch.look() ?? expect.fail("no rooms"));
+      await pass(100);
+      for (const node of [owner, third]) node.storeAccess = "ok";
+      await pass(3_000);
+
+      await expect(call(owner, "add", "refused")).rejects.toThrow("room restored");
+      expect(table.cardsOf(TOPIC)).toEqual(["old", "new"]);
+    },
+  );
+
   it("overwrite also works for an ended room that no node has checked", async () => {
     const node = await rollBack(moments["has ended, and waits for its save"], async () => {
       const restore = await backUp(cluster());

@@ -100,6 +100,12 @@ export class RestoreWatch {
     const { restoredAtMs, renewedAtMs } = this.known ?? NO_RESTORES;
     if (written.restoredAtMs < restoredAtMs || written.renewedAtMs <= renewedAtMs) return;
 
+    // Its writer may have missed a restore. What this node knows is then the only evidence, so it looks for itself.
+    if (hasLostRenewal(this.known, written)) {
+      this.#lookedAtMs = Number.NEGATIVE_INFINITY;
+      return;
+    }
+
     this.known = written;
     this.#knownAtMs = Math.max(this.#knownAtMs, written.renewedAtMs);
   }
@@ -182,11 +188,7 @@ export class RestoreWatch {
 
   /** Whether the store may have gone back in time, and `last` doesn't say so yet. Undefined: another node may know. */
   #judge(known: Restores | undefined, last: Restores, storeEpoch: string): boolean | undefined {
-    if (known !== undefined && last.restoredAtMs <= known.restoredAtMs) {
-      // Another node may have renewed the record in the new epoch, and known less than this one.
-      const keptMs = last.storeEpoch === known.storeEpoch ? last.renewedAtMs : last.keptUntilMs;
-      if (keptMs < known.renewedAtMs) return true;
-    }
+    if (hasLostRenewal(known, last)) return true;
     if (last.storeEpoch === storeEpoch) return false;
 
     // A node that has missed many renewals may have missed later ones, too.
@@ -196,6 +198,15 @@ export class RestoreWatch {
     this.#undecidedSinceMs ??= nowMs;
     return this.#node.isAlone() || nowMs - this.#undecidedSinceMs >= OTHERS_MS ? true : undefined;
   }
+}
+
+/** Whether `record` lacks a renewal that a node has seen, and reports no restore for that. */
+function hasLostRenewal(known: Restores | undefined, record: Restores): boolean {
+  if (known === undefined || record.restoredAtMs > known.restoredAtMs) return false;
+
+  // Another node may have renewed the record in the new epoch, and known less.
+  const keptMs = record.storeEpoch === known.storeEpoch ? record.renewedAtMs : record.keptUntilMs;
+  return keptMs < known.renewedAtMs;
 }
 
 export async function readRestores(store: RoomStore): Promise<Restores> {
