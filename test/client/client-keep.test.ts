@@ -202,6 +202,22 @@ describe.each(["cookie", "token"])("an outage that interrupts renewToken(), with
     expect([(await world.stored()).items, tab.refusals]).toEqual([[2, 3], []]);
   });
 
+  it("isn't reported if the server has refused instead", async () => {
+    const world = createWorld();
+    world.usesTokens = credential === "token";
+    await world.startNode();
+    const tab = world.openTab();
+    const { add } = tab.open();
+    await world.pass(1_500);
+
+    world.cookie = undefined;
+    void tab.client.renewToken();
+    await world.pass(2_000);
+    void add(2);
+    await world.pass(1_000);
+    expect([tab.client.error?.isRefused, tab.errors]).toEqual([true, []]);
+  });
+
   it("stores the later actions once the first is withdrawn", async () => {
     const { world, tab, add, controller } = await interruptSignIn();
     controller.abort();

@@ -9,8 +9,8 @@ import { Tabs } from "./tabs.js";
 /** Options of `indexedDb`. */
 export interface IndexedDbOptions {
   /**
-   * Called once for each reason why nothing can be kept, as when IndexedDB is missing or full. Channels then work as they do without
-   * `keep`. Default: the error is logged to the console.
+   * Called once for each reason why nothing can be kept, as when IndexedDB is missing or full. While that lasts, channels work as they
+   * do without `keep`. Default: the error is logged to the console.
    */
   readonly onError?: ((error: Error) => void) | undefined;
 }

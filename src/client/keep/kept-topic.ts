@@ -437,7 +437,8 @@ export class KeptTopic implements TopicKeeper, JournalOwner {
   /** The kept state's identity can't stand in for an unnamed action's, because the sign-in may have been for another. */
   #tellIfUnstored(): void {
     const { error, connection } = this.#user.socket;
-    if (error && !connection.isOpen && this.#unnamed.size > 0 && this.#view.identity)
+    const isOffline = error !== undefined && !error.isRefused && !connection.isOpen;
+    if (isOffline && this.#unnamed.size > 0 && this.#view.identity)
       this.#user.fail("the server hasn't answered renewToken(), so changes aren't stored until it does");
   }
 
