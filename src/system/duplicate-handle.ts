@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import cluster from "node:cluster";
 import type { Server } from "node:net";
 import { basename } from "node:path";
+import { sendable } from "./tcp-handles.js";
 
 /** The program of a process that sends a handle back as often as it is asked to. It ends with its parent. */
 const echo = `process.on("message", (count, handle) => {
@@ -60,7 +61,7 @@ export function duplicateHandle(server: Server, { count, onHandle, onError }: Du
     if (message === "started") {
       hasStarted = true;
       // Only now, because a child that hangs would keep the port. It would accept connections from a whole server, but not from its handle.
-      if (server.listening) child.send(count, Reflect.get(server, "_handle"));
+      if (server.listening) child.send(count, sendable(server));
     }
 
     if (handle !== undefined) onHandle(handle);

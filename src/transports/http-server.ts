@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import type { TakeOverHandle } from "../system/tcp-handles.js";
 
 export interface CloseSignals {
   /** Until then, the server takes its time, so that the requests that are on their way still arrive. */
@@ -16,6 +17,8 @@ export interface HttpServer {
   listen(port: number, host: string | undefined): Promise<number>;
   /** Takes over a connection that another process has accepted. */
   takeOver(client: Socket): void;
+  /** The same for a connection without a stream, which costs less. Set once the server listens, if it can use handles. */
+  readonly takeOverHandle?: TakeOverHandle | undefined;
   /** Stops listening. Resolves when all connections have ended. */
   close(signals: CloseSignals): Promise<void>;
 }

@@ -3,26 +3,49 @@ import { channel } from "../../src/channels/channel-definition.js";
 import { socket } from "../../src/sockets/socket-definition.js";
 import { startNode, turn } from "../support/channels/node.js";
 
-it("a large broadcast is written in turns of about 20 ms, also to few clients", async () => {
+/** A node whose clients each take `writeMs` for a write. */
+async function setUp(count: number, writeMs: number) {
   const room = channel<{ file: { text: string } }>().join(() => {});
   const node = await startNode(socket().channel("room:*", room));
 
-  let written = 0;
-  for (let i = 0; i < 5; i++) {
+  let writes = 0;
+  const write = () => {
+    writes++;
+    node.clock.skip(writeMs);
+    return true;
+  };
+  for (let i = 0; i < count; i++) {
     const client = await node.connect();
     await client.join("room:1");
-    client.sink.write = () => {
-      written++;
-      node.clock.skip(12);
-      return true;
-    };
+    Object.assign(client.sink, { write, writeAll: write });
   }
 
-  node.core.broadcast("room:1", "file", { text: "x".repeat(1_000_000) });
-  const afterEachTurn: number[] = [];
-  while (written < 5) {
+  const writesInTurn = async () => {
+    writes = 0;
     await turn();
-    afterEachTurn.push(written);
+    return writes;
+  };
+  return { writesInTurn, broadcast: (text: string) => node.core.broadcast("room:1", "file", { text }) };
+}
+
+it("a large broadcast is written in turns that grow from 1 to 20 ms, also to few clients, and again after a pause", async () => {
+  const { broadcast, writesInTurn } = await setUp(72, 1);
+
+  for (let round = 0; round < 2; round++) {
+    broadcast("x".repeat(1_000_000));
+    const writes: number[] = [];
+    for (let i = 0; i < 9; i++) writes.push(await writesInTurn());
+    expect(writes).toEqual([1, 2, 4, 8, 16, 20, 20, 1, 0]);
   }
-  expect(afterEachTurn).toEqual([2, 4, 5]);
+});
+
+it("most clients get a burst in one write, although the rest of it arrives a turn after its first message", async () => {
+  const { broadcast, writesInTurn } = await setUp(640, 0.01);
+
+  broadcast("first");
+  let writes = await writesInTurn();
+  broadcast("second");
+  for (let i = 0; i < 10; i++) writes += await writesInTurn();
+
+  expect(writes).toBe(640 + 128);
 });

@@ -267,7 +267,7 @@ export class FleetNode {
         const { port, healthPort, extraStopMs = 0 } = message;
         this.#stopMsMax = stopMsMax + extraStopMs;
         this.signals = message.signals;
-        this.clients.setProcess(this.#child);
+        this.clients.setProcess(this.#child, message.takesHandles);
         this.listening = { address: { host: loopback, port }, healthPort };
         this.#watch(healthPort ?? port);
         this.#events.log(`ready at http://${loopback}:${port}`);

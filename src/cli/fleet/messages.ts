@@ -82,6 +82,8 @@ export type NodeMessage =
       readonly extraStopMs?: number;
       /** The signals behind its `simurgh_fleet_nodes_wanted`. Undefined if the application's own object has none. */
       readonly signals?: Signals | undefined;
+      /** Whether `simurgh:client` may come with a bare handle instead of a socket. */
+      readonly takesHandles?: boolean;
     }
   /** Sent once a second, and when the stage changes. */
   | { readonly type: "simurgh:status"; readonly stage: NodeStage; readonly values: SignalValues }

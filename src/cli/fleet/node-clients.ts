@@ -1,7 +1,8 @@
-import type { ChildProcess } from "node:child_process";
+import type { ChildProcess, SendHandle } from "node:child_process";
 import type { Socket } from "node:net";
 import { AdmissionQueue } from "../../limits/admission-queue.js";
 import { systemClock } from "../../system/clock.js";
+import { sendable } from "../../system/tcp-handles.js";
 import type { ServerProcess } from "../balancer/balancer.js";
 import type { NodeCommand } from "./messages.js";
 
@@ -19,6 +20,7 @@ interface PendingClient {
  */
 export class NodeClients implements ServerProcess {
   #child: ChildProcess | undefined;
+  #takesHandles = false;
   #lastId = 0;
   /** Open connections, as the process has reported them. */
   #open = 0;
@@ -28,8 +30,9 @@ export class NodeClients implements ServerProcess {
   #isSending = false;
 
   /** Sets the current process. Undefined: it has exited. */
-  setProcess(child: ChildProcess | undefined): void {
+  setProcess(child: ChildProcess | undefined, takesHandles = false): void {
     this.#child = child;
+    this.#takesHandles = takesHandles;
     this.#open = 0;
     this.#isSending = false;
 
@@ -70,7 +73,7 @@ export class NodeClients implements ServerProcess {
     this.#sent.set(id, client);
     this.#isSending = true;
 
-    sendClient(child, id, client.socket, () => {
+    sendClient(child, id, this.#takesHandles ? sendable(client.socket) : client.socket, () => {
       if (this.#child !== child) return;
       this.#isSending = false;
       this.#sendNext();
@@ -98,7 +101,7 @@ export class NodeClients implements ServerProcess {
  * Sends a connection, which also stays open in this process. Node.js writes it when the process has received the one before, and then calls
  * `onWritten`. If the process has just exited, the event "exit" follows.
  */
-function sendClient(child: ChildProcess, id: number, socket: Socket, onWritten: () => void): void {
+function sendClient(child: ChildProcess, id: number, connection: SendHandle, onWritten: () => void): void {
   const command: NodeCommand = { type: "simurgh:client", id };
-  child.send(command, socket, { keepOpen: true }, onWritten);
+  child.send(command, connection, { keepOpen: true }, onWritten);
 }

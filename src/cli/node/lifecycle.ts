@@ -1,10 +1,12 @@
-import type { Socket } from "node:net";
+import { Socket } from "node:net";
 import type { AppEndpoint, RequestWait } from "../../endpoint/app-host.js";
 import { optionTables } from "../../options/option-tables.js";
 import type { Logger } from "../../shared/logger.js";
 import { settlesWithin } from "../../shared/settles-within.js";
 import { systemClock } from "../../system/clock.js";
+import type { TakeOverHandle } from "../../system/tcp-handles.js";
 import type { LifecycleCommand, NodeMessage } from "../fleet/messages.js";
+import type { PassedClient } from "./supervisor.js";
 
 export interface StartedNode {
   readonly endpoint: AppEndpoint;
@@ -12,6 +14,7 @@ export interface StartedNode {
   readonly requestWait?: RequestWait | undefined;
   /** Serves a client that the embedded load balancer passes to this node. */
   readonly takeOver: (client: Socket) => void;
+  readonly takeOverHandle?: TakeOverHandle | undefined;
 }
 
 export interface NodeLifecycleOptions extends StartedNode {
@@ -60,7 +63,7 @@ export class NodeLifecycle {
     send({ type: "simurgh:status", stage, values: own?.values ?? {} });
   }
 
-  handle(command: LifecycleCommand, client: Socket | undefined): void {
+  handle(command: LifecycleCommand, client: PassedClient | undefined): void {
     switch (command.type) {
       case "simurgh:drain":
         void this.#drain(command.limitMs);
@@ -80,19 +83,21 @@ export class NodeLifecycle {
   }
 
   /** `client` is undefined if it has disconnected. */
-  #takeOver(id: number, client: Socket | undefined): void {
+  #takeOver(id: number, client: PassedClient | undefined): void {
     this.#lastClientId = id;
     if (client !== undefined) {
       this.#openClients += 1;
-      client.on("close", () => {
-        this.#openClients -= 1;
-        this.#reportClients();
-      });
-      this.#options.takeOver(client);
+      if (client instanceof Socket) this.#options.takeOver(client.on("close", this.#clientClosed));
+      else this.#options.takeOverHandle?.(client, this.#clientClosed);
     }
 
     this.#reportClients();
   }
+
+  readonly #clientClosed = (): void => {
+    this.#openClients -= 1;
+    this.#reportClients();
+  };
 
   /** Sends one message for all changes in a turn of the event loop. */
   #reportClients(): void {

@@ -113,9 +113,13 @@ export async function startNode(
   await Promise.race([started, nextTurn()]);
 
   const { port, healthPort } = listening;
-  const extraStopMs = extraStopMsOf(endpoint);
-  if (supervised)
-    supervisor.send({ type: "simurgh:listening", port, healthPort, extraStopMs, signals: endpoint.signals });
+  const takeOverHandle = listening.takeOver && listening.takeOverHandle;
+  const facts = {
+    extraStopMs: extraStopMsOf(endpoint),
+    signals: endpoint.signals,
+    takesHandles: takeOverHandle !== undefined,
+  };
+  if (supervised) supervisor.send({ type: "simurgh:listening", port, healthPort, ...facts });
   else createPrinter(options.logFormat).out(`${name} listens at http://${formatHostPort({ host, port })}`);
 
   return {
@@ -123,6 +127,7 @@ export async function startNode(
     endpoint,
     requestWait,
     takeOver: listening.takeOver ?? ((client) => forward(client, { host, port })),
+    takeOverHandle,
   };
 }
 

@@ -1,12 +1,16 @@
 import type { Socket } from "node:net";
+import type { TcpHandle } from "../../system/tcp-handles.js";
 import { isOwnMessage, type NodeCommand, type NodeMessage, variables } from "../fleet/messages.js";
 import { isUnderDev } from "./import-reports.js";
+
+/** A handle only if the node has said that it takes those. */
+export type PassedClient = Socket | TcpHandle;
 
 /** The `simurgh up` that has started this node. */
 export interface Supervisor {
   send(message: NodeMessage): void;
   /** `client` comes with the command `simurgh:client`. */
-  onCommand(listener: (command: NodeCommand, client: Socket | undefined) => void): void;
+  onCommand(listener: (command: NodeCommand, client: PassedClient | undefined) => void): void;
   onExit(listener: () => void): void;
 }
 
@@ -30,7 +34,7 @@ function linkToParent(): Supervisor | undefined {
     },
 
     onCommand(listener) {
-      process.on("message", (message, client?: Socket) => {
+      process.on("message", (message, client?: PassedClient) => {
         if (isOwnMessage<NodeCommand>(message)) listener(message, client);
       });
     },

@@ -1,4 +1,4 @@
-import { createServer, type Server, type Socket } from "node:net";
+import { createServer, type Server } from "node:net";
 import type { Logger } from "../../shared/logger.js";
 import { canDuplicateHandles, duplicateHandle } from "../../system/duplicate-handle.js";
 
@@ -15,15 +15,16 @@ const OPEN_MS = 10_000;
 export class ExtraListeners {
   readonly #server: Server;
   readonly #backlog: number;
-  readonly #onClient: (client: Socket) => void;
+  readonly #serve: (listener: Server) => void;
   readonly #logger: Logger;
   /** Undefined while they are closed. */
   #open: { readonly closing: AbortController; readonly timer: NodeJS.Timeout } | undefined = undefined;
 
-  constructor(server: Server, backlog: number, onClient: (client: Socket) => void, logger: Logger) {
+  /** `serve` gets each listener when it has begun to listen. */
+  constructor(server: Server, backlog: number, serve: (listener: Server) => void, logger: Logger) {
     this.#server = server;
     this.#backlog = backlog;
-    this.#onClient = onClient;
+    this.#serve = serve;
     this.#logger = logger;
   }
 
@@ -48,7 +49,8 @@ export class ExtraListeners {
     const onError = (cause: unknown): void =>
       this.#logger.warn("cannot accept connections faster", { error: String(cause) });
     const onHandle = (handle: object): void => {
-      const listener = createServer(this.#onClient).on("error", onError).listen(handle, this.#backlog);
+      const listener = createServer().on("error", onError).listen(handle, this.#backlog);
+      this.#serve(listener);
       if (signal.aborted) listener.close();
       else listeners.push(listener);
     };
