@@ -1,43 +1,19 @@
-import { contestantsOf, OWN, type Question } from "./contestants.js";
+import { missedConnections } from "./connections.js";
 import { LAST_RELEASE } from "./last-release.js";
 import { missedLatencies } from "./latency.js";
 import { missedUnderOverload } from "./overload.js";
-import { measureNew, measureSpeed, type Pair, withPairs } from "./pair.js";
-import { missedReplies } from "./replies.js";
 import { measureGuarded } from "./rooms/actions.js";
 import { measureDiffs } from "./rooms/diffs.js";
 import { measureByIdToList } from "./rooms/sizes.js";
 import { missedStarts } from "./start.js";
 import { figure, medianRatio, table } from "./stats.js";
 
-const SLICES = 5;
 const TRIES = 2;
-
-const BARE_SOCKET = "ws, bare socket written";
-const BARE_WS = "ws, send to each";
-
-/** The allowed range of a ratio, 10 to 20 % around its usual value. */
-interface Gate {
-  readonly question: Question;
-  readonly floor: string;
-  readonly least?: number;
-  readonly most?: number;
-}
-
-const GATES: readonly Gate[] = [
-  { question: "one at a time", floor: BARE_SOCKET, least: 0.95 },
-  { question: "bursts of 10", floor: BARE_SOCKET, least: 5 },
-  { question: "connect+join", floor: BARE_WS, least: 0.55 },
-  { question: "first joins", floor: BARE_WS, least: 0.5 },
-  // The heap, because the resident memory differs by 20 % between runs.
-  { question: "idle heap", floor: BARE_WS, most: 0.85 },
-];
 
 /** Checks all ratios. Exits with 1 if one is out of range twice. */
 export async function benchCheck(): Promise<void> {
   for (const count of [
-    missedGates,
-    missedReplies,
+    missedConnections,
     missedLatencies,
     missedUnderOverload,
     missedActions,
@@ -108,38 +84,5 @@ async function missedById(): Promise<number> {
     holds ? "ok" : "MISSED",
   ]);
   console.log(table(["a board by id", "measured", "expected", ""], rows));
-  return results.filter(({ holds }) => !holds).length;
-}
-
-async function missedGates(): Promise<number> {
-  const names = new Set([OWN, ...GATES.map(({ floor }) => floor)]);
-  const pairs = await withPairs(
-    contestantsOf([]).filter(({ name }) => names.has(name)),
-    async (all) => {
-      await measureSpeed(all, SLICES);
-      return all;
-    },
-  );
-  await measureNew(pairs);
-  const named = (name: string): Pair => {
-    const pair = pairs.find(({ contestant }) => contestant.name === name);
-    if (pair === undefined) throw new Error(`no server is named ${name}`);
-    return pair;
-  };
-  const results = GATES.map((gate) => {
-    const ratio = named(OWN).ratioTo(named(gate.floor), gate.question);
-    return {
-      gate,
-      ratio,
-      holds: ratio >= (gate.least ?? 0) && ratio <= (gate.most ?? Number.POSITIVE_INFINITY),
-    };
-  });
-  const rows = results.map(({ gate: { question, floor, least, most }, ratio, holds }) => [
-    `${question}, compared with ${floor}`,
-    figure(ratio),
-    least === undefined ? `<= ${most}` : `>= ${least}`,
-    holds ? "ok" : "MISSED",
-  ]);
-  console.log(table([`ratio of ${OWN}`, "measured", "expected", ""], rows));
   return results.filter(({ holds }) => !holds).length;
 }

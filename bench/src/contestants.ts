@@ -53,6 +53,12 @@ const other = process.env.OTHER;
 /** The server that the others are compared with. */
 export const OWN = "simurgh";
 
+export const BARE_NET: Contestant = {
+  name: "bare node:net",
+  dialect: "bare",
+  script: "./servers/bare-net.js",
+};
+
 /** In the order of the table. */
 const CONTESTANTS: readonly Contestant[] = [
   {
@@ -70,12 +76,7 @@ const CONTESTANTS: readonly Contestant[] = [
     missing: () => (other === undefined ? "OTHER, the folder of a built version" : undefined),
   },
   { name: "simurgh, history", dialect: "simurgh", script: "./servers/simurgh.js", args: ["--history"] },
-  {
-    name: "ws, bare socket written",
-    dialect: "bare",
-    script: "./servers/raw-socket.js",
-    without: ["ping+reply"],
-  },
+  BARE_NET,
   { name: "ws, send to each", dialect: "bare", script: "./servers/bare-ws.js" },
   { name: "simurgh on Bun", dialect: "simurgh", script: "./servers/simurgh.js", ...onBun },
   { name: "Bun.serve, send to each", dialect: "bare", script: "./servers/bare-bun.js", ...onBun },

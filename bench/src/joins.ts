@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { show } from "./figures.js";
+import { buildRelease, LAST_RELEASE, ROOT } from "./last-release.js";
 import { BenchProcess, pinned, type Usage } from "./process.js";
 import { ServerProcess } from "./servers/server-process.js";
 import { figure, median, table } from "./stats.js";
@@ -60,21 +61,39 @@ export async function benchJoins(flags: readonly string[]): Promise<void> {
     `Node ${process.versions.node}; medians of ${ROUNDS} new processes each, which get ${SLICE_CLIENTS} clients in turn. ` +
       `joins: the first ${figure(FIRST_CLIENTS)} clients, per CPU second of all threads. ` +
       `bytes: resident memory for each of the first ${figure(IDLE_CLIENTS)} clients. total: the whole process with these clients. ` +
-      'The rows below "own program" are compared with it.',
+      "`simurgh up` has one node and the built-in load balancer, and both processes count. A ratio is to the last release's row above.",
   );
   show(table(["", "joins", "ratio", "bytes", "ratio", "total, MB"], groups.flatMap(rowsOf)));
 }
 
 /** The first variant of each group is the one that the others are compared with. */
 function variantGroups(flags: readonly string[]): Variant[][] {
-  const versions = [{ name: "simurgh", folder: pathOf("../..") }];
   const { OTHER } = process.env;
-  if (OTHER !== undefined) versions.unshift({ name: "other version", folder: resolve(OTHER) });
+  const other =
+    OTHER === undefined
+      ? { name: LAST_RELEASE, folder: buildRelease() }
+      : { name: "other version", folder: resolve(OTHER) };
+  const versions = [other, { name: "simurgh", folder: ROOT }];
 
   const envOf = (folder: string) => ({ SIMURGH_ENTRY: pathToFileURL(`${folder}/dist/index.js`).href });
   const commands = versions.map(({ name, folder }) => ({
     name: `${name}, \`simurgh node\``,
     args: [`${folder}/dist/cli/main.js`, "node", APP, "--log-level", "error"],
+    env: envOf(folder),
+  }));
+  const fleets = versions.map(({ name, folder }) => ({
+    name: `${name}, \`simurgh up\``,
+    args: [
+      `${folder}/dist/cli/main.js`,
+      "up",
+      APP,
+      "--nodes",
+      "1",
+      "--balancer",
+      "embedded",
+      "--log-level",
+      "error",
+    ],
     env: envOf(folder),
   }));
   const programs = versions.map(({ name, folder }) => ({
@@ -85,7 +104,7 @@ function variantGroups(flags: readonly string[]): Variant[][] {
   const withFlags = flags.map((flag) => ({ name: `simurgh, \`${flag}\``, args: [...flag.split(" "), APP] }));
   const floors = ["http", "net"].map((kind) => ({ name: `floor on \`node:${kind}\``, args: [FLOOR, kind] }));
 
-  return [commands, [...programs, ...withFlags, ...floors]];
+  return [commands, fleets, [...programs, ...withFlags, ...floors]];
 }
 
 function contenderOf(variant: Variant): Contender {

@@ -5,6 +5,7 @@ import { benchAuth } from "./auth.js";
 import { benchAutoscale } from "./autoscale.js";
 import { benchCheck } from "./check.js";
 import { benchCluster } from "./cluster.js";
+import { benchConnections } from "./connections.js";
 import { benchCore } from "./core.js";
 import { benchCursors } from "./cursors.js";
 import { writeFigures } from "./figures.js";
@@ -33,12 +34,16 @@ const benches: Readonly<
     what: "deliveries, joins, replies and idle memory, compared with other servers; arguments: names of servers",
     run: benchCore,
   },
+  connections: {
+    what: "the same figures beside the last release and a bare `node:net` server, with their aims",
+    run: benchConnections,
+  },
   joins: {
     what: "the CPU time and memory of the first clients of a process, and the least that Node needs; arguments: flags of Node to try",
     run: benchJoins,
   },
   check: {
-    what: "fails if a ratio of `core`, `latency`, `overload`, `rooms` or `start` is out of its range",
+    what: "fails if a ratio of `connections`, `latency`, `overload`, `rooms` or `start` is out of its range",
     run: benchCheck,
   },
   latency: {

@@ -29,7 +29,11 @@ export async function benchActions(workloads: readonly Workload[], storeName: St
 
       const [own = [], released = [], durable] = await measureRates(workload, servers);
       const ownCells = [workload.title, figure(median(own))];
-      releaseRows.push([...ownCells, ...comparisonCells(own, released)]);
+      releaseRows.push([
+        ...ownCells,
+        ...comparisonCells(own, released),
+        aimCell(workload, medianRatio(own, released)),
+      ]);
       workerdRows.push([...ownCells, ...comparisonCells(own, durable)]);
     }
   });
@@ -39,7 +43,13 @@ export async function benchActions(workloads: readonly Workload[], storeName: St
 
   // The manual does not compare versions of Simurgh, so this table is only printed.
   const other = OTHER_VERSION?.name ?? LAST_RELEASE;
-  console.log(table([...titles, other, `ratio to ${other}`], releaseRows));
+  console.log(table([...titles, other, `ratio to ${other}`, "aim"], releaseRows));
+}
+
+function aimCell({ aim }: Workload, ratio: number): string {
+  if (aim === undefined) return "";
+
+  return ratio >= aim ? `x${aim}` : `x${aim}, missed`;
 }
 
 function comparisonCells(own: number[], other: number[] | undefined): string[] {

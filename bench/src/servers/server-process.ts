@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Usage } from "../process.js";
+import { sum } from "../stats.js";
 import { processCpuS } from "../support/cpu.js";
 import { freePorts } from "../support/free-ports.js";
 
@@ -42,16 +43,13 @@ export class ServerProcess {
     return server;
   }
 
-  /** The CPU time of all its threads, and its resident memory. */
+  /** The CPU time and resident memory of the process and its children. */
   usage(): Usage {
     const { pid } = this.#child;
-    const kilobytes = /^VmRSS[^\d]+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+    const pids = [pid, ...children.map(Number)];
 
-    return {
-      cpuS: processCpuS(pid),
-      rssBytes: Number(kilobytes) * 1_024,
-      heapBytes: Number.NaN,
-    };
+    return { cpuS: sum(pids.map(processCpuS)), rssBytes: sum(pids.map(rssBytesOf)), heapBytes: Number.NaN };
   }
 
   async stop(): Promise<void> {
@@ -59,6 +57,11 @@ export class ServerProcess {
     this.#kill();
     await once(this.#child, "exit");
   }
+}
+
+function rssBytesOf(pid: number | undefined): number {
+  const kilobytes = /^VmRSS[^\d]+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
+  return Number(kilobytes) * 1_024;
 }
 
 function accepts(port: number): Promise<boolean> {

@@ -4,7 +4,6 @@ import { Crowd } from "./crowd.js";
 import type { Server } from "./server.js";
 import type { Workload } from "./workloads.js";
 
-const ROUNDS = 15;
 const TURN_MS = 1_000;
 
 interface Entrant {
@@ -16,6 +15,7 @@ interface Entrant {
 export async function takeTurns(entrants: readonly Entrant[]): Promise<number[][]> {
   const crowds = entrants.map(({ server, workload }) => new Crowd(server, workload));
   const costsS = new Map<Crowd, number[]>(crowds.map((crowd) => [crowd, []]));
+  const rounds = Math.max(...entrants.map(({ workload }) => workload.rounds));
 
   try {
     for (const crowd of crowds) {
@@ -23,7 +23,7 @@ export async function takeTurns(entrants: readonly Entrant[]): Promise<number[][
       await crowd.act(crowd.workload.warmUpMs);
     }
 
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < rounds; round++) {
       for (const [crowd, costs] of costsS) costs.push(await measureTurn(crowd));
     }
   } finally {

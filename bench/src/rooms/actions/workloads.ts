@@ -13,6 +13,10 @@ export interface Workload {
   readonly underWay: number;
   /** Long enough for V8 to have compiled the hot code, which takes some thousand commits. */
   readonly warmUpMs: number;
+  /** Turns of one second. */
+  readonly rounds: number;
+  /** The wanted ratio of the actions per CPU second to the last release. */
+  readonly aim?: number;
 }
 
 const ONE_CLIENT: Workload = {
@@ -24,6 +28,7 @@ const ONE_CLIENT: Workload = {
   clientsPerRoom: 1,
   underWay: 1,
   warmUpMs: 25_000,
+  rounds: 15,
 };
 
 const ONE_ROOM: Workload = {
@@ -56,14 +61,14 @@ export const BOARD: Workload = {
 export const BOARD_BY_ID: Workload = {
   ...BOARD,
   name: "board-by-id",
-  title: "the same board by id",
+  title: "that board by id",
   kind: "object",
 };
 
 const BOARD_WITH_VIEW: Workload = {
   ...BOARD,
   name: "board-with-view",
-  title: "the same board by id, with a view",
+  title: "that board by id, with a view",
   kind: "viewed",
 };
 
@@ -81,16 +86,26 @@ const STREAMS: Workload = {
   kind: "text",
   rooms: 50,
   warmUpMs: 4_000,
+  aim: 1.5,
 };
 
+/** A workload that is bound by the cost of an action, on a warm node and on one that V8 is still compiling. */
+function warmAndNew(workload: Workload): Workload[] {
+  const warm = { ...workload, warmUpMs: ONE_CLIENT.warmUpMs, aim: 1.25 };
+  return [
+    warm,
+    { ...warm, name: `${warm.name}-new`, title: `${warm.title}, after 8 s`, warmUpMs: 8_000, rounds: 5 },
+  ];
+}
+
 export const WORKLOADS = [
-  ONE_CLIENT,
+  ...warmAndNew(ONE_CLIENT),
   ONE_ROOM,
   MANY_ROOMS,
-  BOARD,
+  ...warmAndNew(BOARD),
   BOARD_BY_ID,
   BOARD_WITH_VIEW,
-  UNDER_WAY,
+  ...warmAndNew(UNDER_WAY),
   STREAMS,
 ];
 

@@ -1,0 +1,89 @@
+/** Deliveries, joins, replies and idle memory beside the last release. Ratios to other servers depend on the processor too much for a gate. */
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { BARE_NET, type Contestant, type Question } from "./contestants.js";
+import { show } from "./figures.js";
+import { buildRelease, LAST_RELEASE, ROOT } from "./last-release.js";
+import { measureNew, measureReplies, measureSpeed, type Pair, SIZES, withPairs } from "./pair.js";
+import { figure, median, table } from "./stats.js";
+
+const SLICES = 10;
+/** A slice of replies takes only a fraction of a second, so single ones vary widely. */
+const REPLY_SLICES = 30;
+
+/** Ratios to the release. The gate leaves room for a noisy machine. */
+interface Aim {
+  readonly question: Question;
+  readonly aim: number;
+  /** The least ratio that passes, or for memory the largest. */
+  readonly gate?: number;
+}
+
+const AIMS: readonly Aim[] = [
+  { question: "one at a time", aim: 1.2, gate: 1 },
+  { question: "bursts of 10", aim: 1.35, gate: 1 },
+  { question: "first joins", aim: 1.6, gate: 1.1 },
+  { question: "connect+join", aim: 1.4, gate: 1.1 },
+  { question: "ping+reply", aim: 1.2, gate: 0.88 },
+  // No gate, because the resident memory differs by 20 % between runs.
+  { question: "idle bytes", aim: 0.7 },
+  { question: "idle heap", aim: 0.7, gate: 0.8 },
+];
+
+function reaches(question: Question, ratio: number, limit: number): boolean {
+  return question.startsWith("idle") ? ratio <= limit : ratio >= limit;
+}
+
+export async function benchConnections(): Promise<void> {
+  const [own, released, bare] = await measure([BARE_NET]);
+  if (bare === undefined) throw new Error("the bare server has not started");
+
+  const rows = AIMS.map(({ question, aim }) => {
+    const ratio = own.ratioTo(released, question);
+    const verdict = reaches(question, ratio, aim) ? "" : ", missed";
+    const values = [own, released, bare].map((pair) => figure(median(pair.figures(question))));
+    return [question, ...values, figure(ratio), `${aim}${verdict}`, figure(own.ratioTo(bare, question))];
+  });
+
+  const servers = ["simurgh", LAST_RELEASE, BARE_NET.name];
+  const ratios = [`ratio to ${LAST_RELEASE}`, "aim", `ratio to ${BARE_NET.name}`];
+  show(
+    `Node ${process.versions.node}. ${SIZES} Medians of ${SLICES} slices, and of ${REPLY_SLICES} for replies:`,
+  );
+  show(table(["per CPU second of the server", ...servers, ...ratios], rows));
+}
+
+/** Prints the ratios to the release. Returns how many are out of range. */
+export async function missedConnections(): Promise<number> {
+  const [own, released] = await measure([]);
+
+  const rows = AIMS.flatMap(({ question, gate }) => {
+    if (gate === undefined) return [];
+
+    const ratio = own.ratioTo(released, question);
+    return [[question, figure(ratio), figure(gate), reaches(question, ratio, gate) ? "ok" : "MISSED"]];
+  });
+  console.log(table([`connections, compared with ${LAST_RELEASE}`, "measured", "limit", ""], rows));
+  return rows.filter((row) => row.includes("MISSED")).length;
+}
+
+async function measure(others: readonly Contestant[]): Promise<[own: Pair, released: Pair, ...Pair[]]> {
+  // Inside the folder of the release, the same server imports that release.
+  const release = buildRelease();
+  cpSync(join(ROOT, "bench/dist"), join(release, "bench/dist"), { recursive: true });
+
+  const pairs = await withPairs([serverIn(ROOT), serverIn(release), ...others], async (all) => {
+    await measureSpeed(all, SLICES);
+    await measureReplies(all, REPLY_SLICES);
+    return all;
+  });
+  await measureNew(pairs);
+
+  const [own, released, ...rest] = pairs;
+  if (own === undefined || released === undefined) throw new Error("a server has not started");
+  return [own, released, ...rest];
+}
+
+function serverIn(folder: string): Contestant {
+  return { name: folder, dialect: "simurgh", script: join(folder, "bench/dist/servers/simurgh.js") };
+}
