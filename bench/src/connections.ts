@@ -38,19 +38,29 @@ export async function benchConnections(): Promise<void> {
   const [own, released, bare] = await measure([BARE_NET]);
   if (bare === undefined) throw new Error("the bare server has not started");
 
-  const rows = AIMS.map(({ question, aim }) => {
-    const ratio = own.ratioTo(released, question);
-    const verdict = reaches(question, ratio, aim) ? "" : ", missed";
-    const values = [own, released, bare].map((pair) => figure(median(pair.figures(question))));
-    return [question, ...values, figure(ratio), `${aim}${verdict}`, figure(own.ratioTo(bare, question))];
-  });
+  const valuesOf = (question: Question, other: Pair): string[] => [
+    question,
+    ...[own, other].map((pair) => figure(median(pair.figures(question)))),
+    figure(own.ratioTo(other, question)),
+  ];
+  const head = ["per CPU second of the server", "simurgh"];
 
-  const servers = ["simurgh", LAST_RELEASE, BARE_NET.name];
-  const ratios = [`ratio to ${LAST_RELEASE}`, "aim", `ratio to ${BARE_NET.name}`];
   show(
     `Node ${process.versions.node}. ${SIZES} Medians of ${SLICES} slices, and of ${REPLY_SLICES} for replies:`,
   );
-  show(table(["per CPU second of the server", ...servers, ...ratios], rows));
+  show(
+    table(
+      [...head, BARE_NET.name, "ratio"],
+      AIMS.map(({ question }) => valuesOf(question, bare)),
+    ),
+  );
+
+  // The manual does not compare versions of Simurgh, so this table is only printed.
+  const rows = AIMS.map(({ question, aim }) => {
+    const isReached = reaches(question, own.ratioTo(released, question), aim);
+    return [...valuesOf(question, released), isReached ? `${aim}` : `${aim}, missed`];
+  });
+  console.log(table([...head, LAST_RELEASE, "ratio", "aim"], rows));
 }
 
 /** Prints the ratios to the release. Returns how many are out of range. */

@@ -48,8 +48,21 @@ interface Contender {
  * forced. `flags` are options of Node, each for one more variant of the program.
  */
 export async function benchJoins(flags: readonly string[]): Promise<void> {
-  const groups = variantGroups(flags).map((variants) => variants.map(contenderOf));
-  const contenders = groups.flat();
+  const { OTHER } = process.env;
+  const own = startsOf("simurgh", ROOT);
+  const other =
+    OTHER === undefined ? startsOf(LAST_RELEASE, buildRelease()) : startsOf("other version", resolve(OTHER));
+
+  const withFlags = flags.map((flag) => ({ name: `simurgh, \`${flag}\``, args: [...flag.split(" "), APP] }));
+  const floors = ["http", "net"].map((kind) => ({ name: `floor on \`node:${kind}\``, args: [FLOOR, kind] }));
+  const further = [...withFlags, ...floors].map(contenderOf);
+
+  const pairs = [
+    [other.node, own.node],
+    [other.fleet, own.fleet],
+    [other.program, own.program],
+  ];
+  const contenders = [...pairs.flat(), ...further];
 
   try {
     for (let round = 0; round < ROUNDS; round++) await measureRound(contenders);
@@ -61,50 +74,30 @@ export async function benchJoins(flags: readonly string[]): Promise<void> {
     `Node ${process.versions.node}; medians of ${ROUNDS} new processes each, which get ${SLICE_CLIENTS} clients in turn. ` +
       `joins: the first ${figure(FIRST_CLIENTS)} clients, per CPU second of all threads. ` +
       `bytes: resident memory for each of the first ${figure(IDLE_CLIENTS)} clients. total: the whole process with these clients. ` +
-      "`simurgh up` has one node and the built-in load balancer, and both processes count. A ratio is to the last release's row above.",
+      "`simurgh up` has one node and the built-in load balancer, and both processes count. " +
+      'The rows below "own program" are compared with it.',
   );
-  show(table(["", "joins", "ratio", "bytes", "ratio", "total, MB"], groups.flatMap(rowsOf)));
+  const head = ["", "joins", "ratio", "bytes", "ratio", "total, MB"];
+  show(table(head, [[own.node], [own.fleet], [own.program, ...further]].flatMap(rowsOf)));
+  // The manual does not compare versions of Simurgh, so this table is only printed.
+  console.log(table(head, pairs.flatMap(rowsOf)));
 }
 
-/** The first variant of each group is the one that the others are compared with. */
-function variantGroups(flags: readonly string[]): Variant[][] {
-  const { OTHER } = process.env;
-  const other =
-    OTHER === undefined
-      ? { name: LAST_RELEASE, folder: buildRelease() }
-      : { name: "other version", folder: resolve(OTHER) };
-  const versions = [other, { name: "simurgh", folder: ROOT }];
+/** The ways to start the version in `folder`. */
+function startsOf(version: string, folder: string): Record<"node" | "fleet" | "program", Contender> {
+  const env = { SIMURGH_ENTRY: pathToFileURL(`${folder}/dist/index.js`).href };
+  const command = (name: string, ...options: string[]): Contender =>
+    contenderOf({
+      name: `${version}, \`simurgh ${name}\``,
+      args: [`${folder}/dist/cli/main.js`, name, APP, "--log-level", "error", ...options],
+      env,
+    });
 
-  const envOf = (folder: string) => ({ SIMURGH_ENTRY: pathToFileURL(`${folder}/dist/index.js`).href });
-  const commands = versions.map(({ name, folder }) => ({
-    name: `${name}, \`simurgh node\``,
-    args: [`${folder}/dist/cli/main.js`, "node", APP, "--log-level", "error"],
-    env: envOf(folder),
-  }));
-  const fleets = versions.map(({ name, folder }) => ({
-    name: `${name}, \`simurgh up\``,
-    args: [
-      `${folder}/dist/cli/main.js`,
-      "up",
-      APP,
-      "--nodes",
-      "1",
-      "--balancer",
-      "embedded",
-      "--log-level",
-      "error",
-    ],
-    env: envOf(folder),
-  }));
-  const programs = versions.map(({ name, folder }) => ({
-    name: `${name}, own program`,
-    args: [APP],
-    env: envOf(folder),
-  }));
-  const withFlags = flags.map((flag) => ({ name: `simurgh, \`${flag}\``, args: [...flag.split(" "), APP] }));
-  const floors = ["http", "net"].map((kind) => ({ name: `floor on \`node:${kind}\``, args: [FLOOR, kind] }));
-
-  return [commands, fleets, [...programs, ...withFlags, ...floors]];
+  return {
+    node: command("node"),
+    fleet: command("up", "--nodes", "1", "--balancer", "embedded"),
+    program: contenderOf({ name: `${version}, own program`, args: [APP], env }),
+  };
 }
 
 function contenderOf(variant: Variant): Contender {
@@ -155,6 +148,7 @@ function resultOf(usages: ReadonlyMap<number, Usage>): Result {
   };
 }
 
+/** Each is compared with the first. */
 function rowsOf(group: readonly Contender[]): string[][] {
   const reference = group[0]?.results ?? [];
 

@@ -199,12 +199,15 @@ export const parts = {
   node: {
     name: "Node.js",
     tests: [
+      "transports/both-readers",
       "transports/handshake",
       "transports/http-listener",
       "transports/longpoll-post",
+      "transports/tcp-handles",
       "servers/cli/dev-imports",
       "servers/cli/late-listen",
       "servers/cluster/mesh-tls",
+      "servers/limits/descriptor-churn",
       "servers/manual/recipe-commands",
       "servers/cli/typescript-apps",
       "servers/cli/up-embedded",
