@@ -4,7 +4,15 @@ import { join } from "node:path";
 import { BARE_NET, type Contestant, type Question } from "./contestants.js";
 import { show } from "./figures.js";
 import { buildRelease, LAST_RELEASE, ROOT } from "./last-release.js";
-import { measureNew, measureReplies, measureSpeed, type Pair, SIZES, withPairs } from "./pair.js";
+import {
+  measureNew,
+  measurePushedBursts,
+  measureReplies,
+  measureSpeed,
+  type Pair,
+  SIZES,
+  withPairs,
+} from "./pair.js";
 import { figure, median, table } from "./stats.js";
 
 const SLICES = 10;
@@ -22,6 +30,7 @@ interface Aim {
 const AIMS: readonly Aim[] = [
   { question: "one at a time", aim: 1.2, gate: 1 },
   { question: "bursts of 10", aim: 1.35, gate: 1 },
+  { question: "pushed bursts", aim: 1.35, gate: 1 },
   { question: "first joins", aim: 1.6, gate: 1.1 },
   { question: "connect+join", aim: 1.4, gate: 1.1 },
   { question: "ping+reply", aim: 1.2, gate: 0.88 },
@@ -84,6 +93,7 @@ async function measure(others: readonly Contestant[]): Promise<[own: Pair, relea
 
   const pairs = await withPairs([serverIn(ROOT), serverIn(release), ...others], async (all) => {
     await measureSpeed(all, SLICES);
+    await measurePushedBursts(all.slice(0, 2), SLICES);
     await measureReplies(all, REPLY_SLICES);
     return all;
   });

@@ -13,7 +13,8 @@ export const QUESTIONS = [
   "idle bytes",
   "idle heap",
 ] as const;
-export type Question = (typeof QUESTIONS)[number];
+/** Only Simurgh's servers take pushed bursts. */
+export type Question = (typeof QUESTIONS)[number] | "pushed bursts";
 
 /** A compared server. */
 export interface Contestant {

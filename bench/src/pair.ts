@@ -86,6 +86,13 @@ export class Pair {
     return (messages * ROOM_SIZE) / cpuS;
   }
 
+  /** The same if clients push the messages, so that the first one wakes the server before the others have arrived. */
+  async pushedBursts(bursts: number, size: number, everyMs: number): Promise<number> {
+    const before = await this.#cpuS();
+    await this.#load.ask({ ask: "shout", bursts, size, everyMs });
+    return (bursts * size * ROOM_SIZE) / ((await this.#cpuS()) - before);
+  }
+
   /** Connects and joins per CPU second of the server. */
   async connects(): Promise<number> {
     const before = await this.#cpuS();
@@ -192,6 +199,13 @@ export async function measureSpeed(pairs: readonly Pair[], slices: number): Prom
   await inTurn(pairs, "bursts of 10", slices, (pair) => pair.fanOut(100, 10, 80));
   for (const pair of pairs) await pair.leave();
   await inTurn(pairs, "connect+join", slices, (pair) => pair.connects());
+}
+
+/** For servers of Simurgh. */
+export async function measurePushedBursts(pairs: readonly Pair[], slices: number): Promise<void> {
+  for (const pair of pairs) await pair.join(ROOM_SIZE);
+  await inTurn(pairs, "pushed bursts", slices, (pair) => pair.pushedBursts(8, 10, 100));
+  for (const pair of pairs) await pair.leave();
 }
 
 export async function measureReplies(pairs: readonly Pair[], slices: number): Promise<void> {

@@ -3,6 +3,7 @@
  * each message, and of the client's memory. Handles are no public API, so no other file uses their members.
  */
 import type { SendHandle } from "node:child_process";
+import cluster from "node:cluster";
 import { writeSync } from "node:fs";
 import { type Server, Socket, type SocketConstructorOpts } from "node:net";
 
@@ -54,17 +55,18 @@ function handleOf(owner: Server | Socket): TcpHandle | undefined {
 }
 
 /** For `send` of a child process, which then gets a bare handle. It stays open in this process too. */
-export function sendable(owner: Server | Socket): SendHandle {
-  return Reflect.get(owner, "_handle") ?? undefined;
+export function sendable(owner: Server | Socket): SendHandle | undefined {
+  // The types of `send` leave out bare handles.
+  return handleOf(owner) as SendHandle | undefined;
 }
 
 /**
  * Whether the clients of a listening server can do without streams. Their handles have the same class as its own. There is no descriptor
- * on Windows or in a `node:cluster` worker, and other runtimes only imitate handles.
+ * on Windows. Other runtimes only imitate handles, and the `disconnect` of a `node:cluster` worker waits only for streams.
  */
 export function hasUsableHandles(server: Server): boolean {
   const handle = handleOf(server);
-  if (handle === undefined || process.versions.deno !== undefined) return false;
+  if (handle === undefined || process.versions.deno !== undefined || cluster.isWorker) return false;
 
   return (
     METHODS.every((name) => typeof handle[name] === "function") &&

@@ -25,7 +25,11 @@ async function setUp(count: number, writeMs: number) {
     await turn();
     return writes;
   };
-  return { writesInTurn, broadcast: (text: string) => node.core.broadcast("room:1", "file", { text }) };
+  return {
+    clock: node.clock,
+    writesInTurn,
+    broadcast: (text: string) => node.core.broadcast("room:1", "file", { text }),
+  };
 }
 
 it("a large broadcast is written in turns that grow from 1 to 20 ms, also to few clients, and again after a pause", async () => {
@@ -37,6 +41,17 @@ it("a large broadcast is written in turns that grow from 1 to 20 ms, also to few
     for (let i = 0; i < 9; i++) writes.push(await writesInTurn());
     expect(writes).toEqual([1, 2, 4, 8, 16, 20, 20, 1, 0]);
   }
+});
+
+it.each([
+  [8, [8, 16, 16]],
+  [50, [20, 20]],
+])("after %d ms of other work, the first slice is as long, up to 20 ms", async (workMs, expected) => {
+  const { clock, broadcast, writesInTurn } = await setUp(40, 1);
+
+  broadcast("x".repeat(1_000_000));
+  clock.skip(workMs);
+  for (const writes of expected) expect(await writesInTurn()).toBe(writes);
 });
 
 it("most clients get a burst in one write, although the rest of it arrives a turn after its first message", async () => {

@@ -1,8 +1,12 @@
 import { once } from "node:events";
+import type { Server as HttpServer } from "node:http";
+import http2 from "node:http2";
 import { type AddressInfo, connect, createServer, Server, type Socket } from "node:net";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { channel } from "../../src/channels/channel-definition.js";
+import { createEndpoint } from "../../src/endpoint/create-endpoint.js";
 import { socket } from "../../src/sockets/socket-definition.js";
+import { silentLogger } from "../../src/system/logger.js";
 import { acceptHandles, type TcpHandle, writeNow } from "../../src/system/tcp-handles.js";
 import { ClientSocket } from "../../src/transports/node/client-socket.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
@@ -55,7 +59,7 @@ const untilForgotten = ({ events }: Connection) =>
 describe.skipIf(onWindows("sockets have no descriptor"))("a connection that begins as a handle", () => {
   const states: Record<string, (connection: Connection) => unknown> = {
     "without a stream": () => {},
-    "with a stream": ({ accepted }) => accepted.stream,
+    "with a stream": ({ accepted }) => accepted.toStream(),
     "with a full stream": ({ accepted, client }) => {
       client.pause();
       while (accepted.write(Buffer.alloc(1_000_000)));
@@ -63,8 +67,8 @@ describe.skipIf(onWindows("sockets have no descriptor"))("a connection that begi
   };
   const ends: Record<string, (connection: Connection) => unknown> = {
     "the server destroys it": ({ accepted }) => accepted.destroy(),
-    "the server destroys its stream": ({ accepted }) => accepted.stream.destroy(),
-    "its stream fails": ({ accepted }) => accepted.stream.destroy(new Error("failed")),
+    "the server destroys its stream": ({ accepted }) => accepted.toStream().destroy(),
+    "its stream fails": ({ accepted }) => accepted.toStream().destroy(new Error("failed")),
     "the client ends it": ({ client }) => client.end(),
     "the client resets it": ({ client }) => client.resetAndDestroy(),
   };
@@ -109,7 +113,7 @@ describe.skipIf(onWindows("sockets have no descriptor"))("a connection that begi
     await untilForgotten(connection);
 
     // A late caller gets a closed stream.
-    expect(connection.accepted.stream.destroyed).toBe(true);
+    expect(connection.accepted.toStream().destroyed).toBe(true);
     connection.accepted.destroy();
     await new Promise(setImmediate);
     expect(connection.events.toSorted()).toEqual(["closed", "forgotten"]);
@@ -128,12 +132,15 @@ describe.skipIf(onWindows("sockets have no descriptor"))("a connection that begi
       client.pause();
       while (write(300_001));
       write(1);
-      client.resume();
-      await once(accepted.stream, "drain");
+      // The system has room again while the stream still has a queue.
+      const writeMore = () => void write(7);
+      client.on("data", writeMore).resume();
+      await once(accepted.toStream(), "drain");
+      client.off("data", writeMore);
       write(1);
     }
 
-    accepted.stream.end();
+    accepted.toStream().end();
     await once(client, "end");
     expect(Buffer.concat(chunks).equals(Buffer.concat(sent))).toBe(true);
   });
@@ -144,7 +151,7 @@ describe.skipIf(onWindows("sockets have no descriptor"))("a connection that begi
     await until(() => events.length === 1, "the handle has read");
     expect(accepted.streamIfAny).toBeUndefined();
 
-    accepted.stream.pause();
+    accepted.toStream().pause();
     client.write("two");
     await until(() => accepted.bytesRead === 6, "the stream has read");
     expect(events).toEqual(["one"]);
@@ -152,6 +159,17 @@ describe.skipIf(onWindows("sockets have no descriptor"))("a connection that begi
     accepted.resume();
     await until(() => events.length === 2, "the stream flows");
     expect(events).toEqual(["one", "two"]);
+  });
+
+  it("ends a stream that it gets after the client has ended its side", async () => {
+    const { accepted, client } = await (await startServer())();
+    const ended = vi.fn();
+    accepted.readWith({ received: () => {}, ended, closed: () => {} });
+    client.end();
+    await until(() => ended.mock.calls.length > 0, "the handle has read the end");
+
+    await once(accepted.release().resume(), "end");
+    expect(accepted.isOpen).toBe(false);
   });
 
   it("passes on nothing of a buffer that has more than its own read, and later clients get streams", async () => {
@@ -208,6 +226,42 @@ describe.skipIf(onWindows("sockets have no descriptor"))("the endpoint's own ser
     expect(accepted.map(({ streamIfAny }) => streamIfAny !== undefined)).toEqual([false, true]);
   });
 
+  it("closes a silent connection that arrives while it stops", async () => {
+    let respond = () => {};
+    const endpoint = createEndpoint({
+      sockets: { "/socket": socket() },
+      logger: silentLogger,
+      http: (_request, response) => {
+        respond = () => void response.end();
+        hasRequest = true;
+      },
+    });
+    let hasRequest = false;
+    const { port, takeOver } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    const balancer = createServer({ pauseOnConnect: true }, (client) => takeOver?.(client.resume())).listen(
+      0,
+      "127.0.0.1",
+    );
+    onTestFinished(() => void balancer.close());
+
+    const answer = ask(port, "/slow");
+    await until(() => hasRequest, "the request has arrived");
+    const stopped = endpoint.stop();
+    await until(
+      () =>
+        ask(port, "/ready").then(
+          () => false,
+          () => true,
+        ),
+      "the port is closed",
+    );
+
+    await once(connect((balancer.address() as AddressInfo).port, "127.0.0.1").resume(), "close");
+    respond();
+    expect((await answer).status).toBe(200);
+    await stopped;
+  });
+
   it.each(["fd", "bytesRead", "writeQueueSize", "setNoDelay", "readStart", "getpeername"])(
     "uses plain sockets if its handle lacks %s",
     async (member) => {
@@ -221,4 +275,40 @@ describe.skipIf(onWindows("sockets have no descriptor"))("the endpoint's own ser
       expect(await serveClients()).toEqual([]);
     },
   );
+});
+
+it("gives `connect` the address on an HTTP/2 server, after another request of its session has ended", async () => {
+  let proceed: (() => void) | undefined;
+  const addresses: string[] = [];
+  const users = socket({
+    connect: async ({ info }) => {
+      await new Promise<void>((resolve) => {
+        proceed = resolve;
+      });
+      addresses.push(info.peer.address);
+      return {};
+    },
+  });
+  const endpoint = createEndpoint({
+    sockets: { "/socket": { socket: users, longpoll: true } },
+    logger: silentLogger,
+  });
+  const server = http2.createServer((_request, response) => response.end());
+  await endpoint.attach(server as unknown as HttpServer);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const session = http2.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  onTestFinished(async () => {
+    session.destroy();
+    await endpoint.stop();
+    server.close();
+  });
+
+  const get = (path: string) => once(session.request({ ":path": path }).resume(), "close");
+  const poll = get("/socket/longpoll?vsn=2.0.0");
+  await until(() => proceed !== undefined, "connect runs");
+  await get("/other");
+  await get("/other");
+  proceed?.();
+  await poll;
+  expect(addresses).toEqual(["127.0.0.1"]);
 });

@@ -30,6 +30,8 @@ export async function joinRoom(dialect: Dialect, port: number): Promise<RawClien
   }
 }
 
+export const simurghShout = maskedFrame(JSON.stringify(["1", null, "room:bench", "shout", payloadBody]));
+
 const simurghPing = maskedFrame(JSON.stringify(["1", "2", "room:bench", "ping", { body: payloadBody }]));
 const barePing = maskedFrame(plainMessage);
 const socketIoPing = maskedFrame(`421["ping",${JSON.stringify({ body: payloadBody })}]`);

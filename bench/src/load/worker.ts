@@ -1,5 +1,6 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { serve } from "../process.js";
-import { type Dialect, joinRoom, pingOf } from "./dialects.js";
+import { type Dialect, joinRoom, pingOf, simurghShout } from "./dialects.js";
 import type { RawClient } from "./raw-client.js";
 
 /** Number of concurrent connection attempts. */
@@ -28,7 +29,7 @@ async function received(frames: number): Promise<number> {
     const missing = clients.reduce((sum, client) => sum + Math.max(0, frames - client.frames), 0);
     if (missing === 0) return clients.reduce((sum, client) => sum + client.bytes, 0);
     if (Date.now() > deadline) throw new Error(`timeout: ${missing} frames are missing`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await pause(20);
   }
 }
 
@@ -38,6 +39,16 @@ function ping(dialect: Dialect, count: number): Promise<number> {
   const messages = Buffer.concat(Array.from({ length: count }, () => pingOf(dialect)));
   for (const client of clients) client.send(messages);
   return received(count);
+}
+
+/** Other clients push each burst, one message each. Resolves when all have received them. */
+async function shout(bursts: number, size: number, everyMs: number): Promise<number> {
+  reset();
+  for (let sent = 0; sent < bursts * size; sent += size) {
+    for (const client of clients.slice(sent, sent + size)) client.send(simurghShout);
+    await pause(everyMs);
+  }
+  return received(bursts * size);
 }
 
 function reset(): void {
@@ -55,6 +66,8 @@ serve((request) => {
       return reset();
     case "ping":
       return ping(request.dialect as Dialect, Number(request.count)); // Sent by the bench.
+    case "shout":
+      return shout(Number(request.bursts), Number(request.size), Number(request.everyMs));
     case "received":
       return received(Number(request.frames));
     case "close":

@@ -113,7 +113,7 @@ export async function startNode(
   await Promise.race([started, nextTurn()]);
 
   const { port, healthPort } = listening;
-  const takeOverHandle = listening.takeOver && listening.takeOverHandle;
+  const takeOverHandle = listening.takeOver?.withHandle;
   const facts = {
     extraStopMs: extraStopMsOf(endpoint),
     signals: endpoint.signals,
