@@ -7,6 +7,7 @@ import { benchCheck } from "./check.js";
 import { benchCluster } from "./cluster.js";
 import { benchConnections } from "./connections.js";
 import { benchCore } from "./core.js";
+import { benchCosts } from "./costs.js";
 import { benchCursors } from "./cursors.js";
 import { writeFigures } from "./figures.js";
 import { benchFleet } from "./fleet.js";
@@ -99,6 +100,10 @@ const benches: Readonly<
   growth: {
     what: "the cost of a reconnect, of a small change in PostgreSQL's log, and of quiet rooms; needs DATABASE_URL; arguments: reconnects, wal, quiet",
     run: benchGrowth,
+  },
+  costs: {
+    what: "costs that should hardly grow with a room, a document or an application, beside the last release; arguments: members, timers, given-up, document, view, state, tsc",
+    run: benchCosts,
   },
   saturation: {
     what: "how soon nodes with turns of 25 ms admit clients; arguments: none, haproxy, embedded, burst, flood, kill",

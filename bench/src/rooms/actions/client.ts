@@ -65,7 +65,7 @@ export class Client {
   }
 
   #receive(text: string): void {
-    if (text.includes('"room_diff"')) return;
+    if (text.includes('"room_diff"') && !this.#waiters.has("room_diff")) return;
 
     const [, ref, , event, payload]: [unknown, string, string, string, { status?: string }] =
       JSON.parse(text);
