@@ -1,9 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { decodeHead, decodeRecord, dueAtOf, encode } from "../../src/rooms/codec.js";
+import { decodeHead, decodeRecord, dueAtOf, encode, stringifyRecord } from "../../src/rooms/codec.js";
 import { failedJob } from "../../src/rooms/jobs/failed-jobs.js";
 import { connectedMember, withoutConnection } from "../../src/rooms/members/members.js";
-import { NO_JOBS_OR_MEMBERS } from "../../src/rooms/record.js";
+import { LONG_FROM_ITEMS } from "../../src/rooms/once-per-list.js";
+import { headOf, NO_JOBS_OR_MEMBERS } from "../../src/rooms/record.js";
 import { readStored, releasesWithStores } from "../support/releases/releases.js";
 
 const NEVER_MS = 100_000_000_000_000;
@@ -102,6 +103,33 @@ describe("the stored jobs", () => {
         expect(JSON.stringify(encode(decodeHead(JSON.parse(headOf(jobs)))))).toBe(headOf(byKind));
       }),
       { examples: [[everyKind, undefined]] },
+    );
+  });
+
+  it("have the same text in long lists, whichever lists the next record keeps, in both formats", () => {
+    const copies = (job: object) =>
+      Array.from({ length: LONG_FROM_ITEMS }, (_, index) => ({ ...job, key: `"é${index}` }));
+    const lists = fc.tuple(fc.subarray<object>(everyKind), fc.subarray<object>(everyKind));
+    const records = lists.map(([single, repeated]) =>
+      read(recordWith(...single, ...repeated.flatMap(copies))),
+    );
+    const snapshot = { slot: 0, tag: "s-1", version: 1 } as const;
+
+    fc.assert(
+      fc.property(
+        records,
+        records,
+        fc.constantFrom("jobs", "failedJobs", "members"),
+        (first, other, changed) => {
+          for (const record of [first, { ...first, state: [1], [changed]: other[changed] }, first]) {
+            expect(stringifyRecord(record)).toBe(write(record));
+
+            const derivation = { snapshot, snapshotState: null, changesJson: "[]" };
+            const head = { ...encode(headOf(record)), format: 2, snapshot, changes: [] };
+            expect(stringifyRecord({ ...record, derivation })).toBe(JSON.stringify(head));
+          }
+        },
+      ),
     );
   });
 

@@ -9,7 +9,8 @@ import {
 import type { RoomDefinition } from "../../channels/room-definition.js";
 import type { Random } from "../../shared/random.js";
 import { visibleOf } from "../members/members.js";
-import type { RoomRecord } from "../record.js";
+import { oncePerList } from "../once-per-list.js";
+import type { LastMembers, RoomMember, RoomRecord } from "../record.js";
 import type { Viewer } from "../room-types.js";
 import type { Change } from "../state/changes.js";
 import { type CommonContainers, diff } from "../state/diff.js";
@@ -172,10 +173,13 @@ function without(field: string | undefined, state: StateValue): StateValue {
   );
 }
 
-function viewersOf(record: RoomRecord): Map<string, Viewer> {
-  const { lastMembers } = record;
-  const members = Object.freeze((lastMembers?.stayed ?? record.members).map(visibleOf));
-  const left = lastMembers?.left.map(visibleOf) ?? [];
+function viewersOf({ members, lastMembers }: RoomRecord): ReadonlyMap<string, Viewer> {
+  return lastMembers === undefined ? viewersAmong(members) : viewersWith(lastMembers);
+}
 
-  return new Map([...left, ...members].map((member) => [member.id, { member, members }]));
+const viewersAmong = oncePerList((stayed: readonly RoomMember[]) => viewersWith({ stayed, left: [] }));
+
+function viewersWith({ stayed, left }: LastMembers): ReadonlyMap<string, Viewer> {
+  const members = Object.freeze(stayed.map(visibleOf));
+  return new Map([...left.map(visibleOf), ...members].map((member) => [member.id, { member, members }]));
 }

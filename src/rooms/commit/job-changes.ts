@@ -15,11 +15,13 @@ import {
   waitingJob,
 } from "../jobs/attempts.js";
 import { failedJob } from "../jobs/failed-jobs.js";
+import { oncePerList } from "../once-per-list.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
 import type { FailedJob, Job, TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { isCheck } from "../saves/save-mark.js";
 import { endedTopicOf } from "../storage/system-keys.js";
+import type { KeyedList } from "./keyed-list.js";
 import type { WorkingCopy } from "./working-copy.js";
 
 /** Maximum tasks that one commit starts. The others follow with the next commits. */
@@ -160,28 +162,32 @@ export class JobChanges {
   /** Keeps what fits into the record: first the newest failed jobs, and then the errors. */
   limitFailures(): void {
     const { jobs, failedJobs } = this.#room;
-    let hasFailures = failedJobs.size > 0;
-    for (const { lastError } of jobs.values()) hasFailures ||= lastError !== undefined;
-    if (!hasFailures) return;
+    const neededBytes =
+      bytesOfFailedJobs(failedJobs.values()) +
+      bytesOfErrors(failedJobs.values()) +
+      bytesOfErrors(jobs.values());
+    if (neededBytes === 0) return;
 
     let { spareBytes } = this.#room;
-    const fits = (value: object): boolean => {
-      spareBytes -= Buffer.byteLength(JSON.stringify(value)) + ",".length;
+    if (neededBytes <= spareBytes) return;
+
+    const fits = (bytes: number): boolean => {
+      spareBytes -= bytes;
       return spareBytes >= 0;
     };
 
-    for (const [id, job] of [...failedJobs].reverse()) {
-      if (fits(encodeFailedJob({ ...job, lastError: undefined }))) continue;
+    for (const job of failedJobs.values().toReversed()) {
+      if (fits(bytesWithoutError(job))) continue;
 
-      failedJobs.delete(id);
+      failedJobs.delete(idOf(job));
       const fields = { topic: this.#topic, name: job.name };
       this.#context.logger.error("room has no space to keep a given-up timer or task", fields);
     }
 
-    const limitErrors = <Kept extends Job | FailedJob>(kept: Map<string, Kept>): void => {
-      for (const [id, job] of kept) {
-        const { lastError } = job;
-        if (lastError !== undefined && !fits({ lastError })) kept.set(id, { ...job, lastError: undefined });
+    const limitErrors = <Kept extends Job | FailedJob>(kept: KeyedList<Kept>): void => {
+      for (const job of kept.values()) {
+        if (job.lastError !== undefined && !fits(bytesOfError(job)))
+          kept.set(idOf(job), { ...job, lastError: undefined });
       }
     };
     limitErrors(failedJobs);
@@ -192,7 +198,7 @@ export class JobChanges {
   leaseTasks(freeTasks: number, isOnHold: boolean): void {
     const nowMs = this.#nowMs;
 
-    for (const job of [...this.#room.jobs.values()]) {
+    for (const job of this.#room.jobs.values()) {
       const isWaiting = job.lease === undefined && job.dueAtMs > nowMs && !this.#writer.isSuccessorFor(job);
       if (isWaiting) continue;
 
@@ -269,3 +275,24 @@ export class JobChanges {
     this.#room.jobs.set(idOf(job), job);
   }
 }
+
+/** With the comma after it. */
+function storedBytesOf(value: object): number {
+  return Buffer.byteLength(JSON.stringify(value)) + ",".length;
+}
+
+function bytesWithoutError(job: FailedJob): number {
+  return storedBytesOf(encodeFailedJob({ ...job, lastError: undefined }));
+}
+
+function bytesOfError({ lastError }: Job | FailedJob): number {
+  return lastError === undefined ? 0 : storedBytesOf({ lastError });
+}
+
+const bytesOfFailedJobs = oncePerList((jobs: readonly FailedJob[]) =>
+  jobs.reduce((bytes, job) => bytes + bytesWithoutError(job), 0),
+);
+
+const bytesOfErrors = oncePerList((jobs: readonly (Job | FailedJob)[]) =>
+  jobs.reduce((bytes, job) => bytes + bytesOfError(job), 0),
+);

@@ -15,6 +15,7 @@ import type { RoomContext } from "../room-context.js";
 import type { Member } from "../room-types.js";
 import type { Watcher } from "../state/state.js";
 import { reportLoss } from "./crashes.js";
+import type { KeyedList } from "./keyed-list.js";
 import { encodeOutput } from "./output.js";
 
 /** What a callback has asked for, besides the new state. */
@@ -41,7 +42,7 @@ export interface Scene {
   readonly nowMs: number;
   /** How far `nowMs` can be behind. Timers wait this much longer, so that a node with a better estimate fires none early. */
   readonly lagMs: number;
-  readonly members: ReadonlyMap<string, RoomMember>;
+  readonly members: Pick<KeyedList<RoomMember>, "get" | "values">;
   readonly member: Member | undefined;
   readonly caller: Caller | undefined;
   /** Maximum bytes of the broadcasts and the reply. */
@@ -108,7 +109,7 @@ export class RoomChange implements UntypedRoom {
 
   get members(): readonly Member[] {
     this.#requireMembers("members");
-    this.#members ??= Object.freeze([...this.#scene.members.values()].map((one) => this.#visible(one)));
+    this.#members ??= Object.freeze(this.#scene.members.values().map((one) => this.#visible(one)));
     return this.#members;
   }
 

@@ -3,7 +3,7 @@ import { OK, type Reply } from "../../shared/result.js";
 import { failures } from "../failures.js";
 import { instanceIdOf, isAlive } from "../instances.js";
 import type { ConnectionChange, Enter, Operation } from "../operations.js";
-import type { RoomRecord } from "../record.js";
+import type { RoomMember, RoomRecord } from "../record.js";
 import type { RoomHost } from "../room-host.js";
 import { hasIdentity, isConnectedAt, membersOf } from "./members.js";
 
@@ -30,7 +30,9 @@ export class MemberConnections {
   readonly #requests = new Map<string, Promise<Reply>>();
   /** Members whose last operation has failed, and may still commit. */
   readonly #unsettled = new Set<string>();
-  /** The members in the newest record, and whether each is connected here. */
+  /** Those of the newest record. */
+  #members: readonly RoomMember[] = [];
+  /** By member of that record: whether it's connected here. */
   #recorded = new Map<string, boolean>();
   #checkedEpoch: string | undefined = undefined;
   #isClosed = false;
@@ -75,10 +77,14 @@ export class MemberConnections {
   }
 
   follow(record: RoomRecord | undefined): void {
-    this.#recorded = new Map(
-      membersOf(record).map((member) => [member.id, isConnectedAt(member, this.#process)]),
-    );
-    for (const member of this.#recorded.keys()) this.#correct(member);
+    const members = membersOf(record);
+
+    // With the same members, only a change of this process's channels needs a correction, and that has made its own.
+    if (members !== this.#members) {
+      this.#members = members;
+      this.#recorded = new Map(members.map((member) => [member.id, isConnectedAt(member, this.#process)]));
+      for (const member of this.#recorded.keys()) this.#correct(member);
+    }
 
     if (record !== undefined && record.epoch !== this.#checkedEpoch) void this.#checkOtherProcesses(record);
   }
