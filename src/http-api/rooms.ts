@@ -43,7 +43,7 @@ export async function callAction(call: Call): Promise<HttpAnswer> {
 export async function readState(call: Call): Promise<HttpAnswer> {
   const { rooms, topic } = admit(call, "state");
 
-  const state = await rooms.state(topic).catch((cause: unknown) => {
+  const state = await rooms.frozenState(topic).catch((cause: unknown) => {
     const isTemporary = cause instanceof SimurghError && cause.code === "room_unavailable";
     throw isTemporary ? new ApiFailure(503, cause.code, cause.message) : cause;
   });
