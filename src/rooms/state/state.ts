@@ -1,15 +1,17 @@
 /** How the application's callbacks make states. A state is frozen JSON. */
 
 import type { RoomDefinition } from "../../channels/room-definition.js";
-import type { Json } from "../../shared/json.js";
+import { type Json, put } from "../../shared/json.js";
 import { requireSync } from "../../shared/result.js";
 import type { RoomRecord } from "../record.js";
 import { protectingPrototypes, withCloneableDrafts } from "./built-ins.js";
+import { isJsonContainer, isList } from "./changes.js";
 import { chooseRun, type RunFacts } from "./choose-run.js";
 import { type CopyChoice, usesMaxFor } from "./copy-choice.js";
 import { Drafts } from "./draft.js";
 import { Finalizer } from "./finalize.js";
 import { HiddenNames, namesInTexts } from "./inherited-names.js";
+import { copyObject, keysOf } from "./large-objects.js";
 import { plainOf, type StateValue } from "./overlay.js";
 import { LoadedObjects, OwnObjects } from "./own-objects.js";
 import { isContainer } from "./plain-json.js";
@@ -192,9 +194,18 @@ function finalize(value: unknown, old: StateValue | undefined, finalizer: Finali
   }
 }
 
-/** A copy that the application may change. */
+/** A copy that the application may change. It shares the strings, which may be most of the state. */
 export function copyOf(state: StateValue): Json {
-  return JSON.parse(JSON.stringify(state));
+  const value = plainOf(state);
+  if (!isJsonContainer(value)) return value;
+  if (isList(value)) return [...value].map(copyOf);
+
+  const copy = copyObject(value);
+  for (const key of keysOf(value)) {
+    const child = copy[key];
+    if (isJsonContainer(child)) put(copy, key, copyOf(child));
+  }
+  return copy;
 }
 
 /** A frozen copy of a value. Throws if that is not plain JSON. */
