@@ -6,8 +6,9 @@
 import * as Y from "yjs";
 import type { Channel } from "../channels/channel-definition.js";
 import type { RoomTypes } from "../rooms/room-types.js";
+import { decodeDocument } from "./decode-document.js";
 import { heapBytesOf } from "./decoded-size.js";
-import { docOf, fromBase64, toBase64 } from "./protocol.js";
+import { fromBase64, toBase64 } from "./protocol.js";
 
 /** A document as Yjs updates in base64. This is what clients see of the state. */
 export interface StoredUpdates {
@@ -69,7 +70,7 @@ export function stateOf(doc: Y.Doc): DocumentState {
 
 /** Makes one update of all, without the deleted content. */
 export function compact(state: DocumentState): void {
-  const { merged, updates, bytesLeft, heapBytes } = stateOf(docOf(state));
+  const { merged, updates, bytesLeft, heapBytes } = stateOf(decodeDocument(state));
   Object.assign(state, { merged, updates, bytesLeft, heapBytes });
 }
 

@@ -5,8 +5,9 @@
 
 import { createHash } from "node:crypto";
 import * as Y from "yjs";
+import { decodeDocument } from "./decode-document.js";
 import type { StoredUpdates } from "./document-state.js";
-import { docOf, fromBase64, toBase64 } from "./protocol.js";
+import { fromBase64, toBase64 } from "./protocol.js";
 
 export interface EditBase {
   /** In base64. */
@@ -27,12 +28,15 @@ export function containsBase(stored: StoredUpdates, base: EditBase): boolean {
   // Most edits only extend the lists, which saves decoding the document.
   if (hashOf(stored, base.lengths) === base.hash) return true;
 
-  const { store } = docOf(stored);
+  const { store } = decodeDocument(stored);
   const clocks = Y.decodeStateVector(fromBase64(base.stateVector));
   return [...clocks].every(([client, clock]) => Y.getState(store, client) >= clock);
 }
 
 function hashOf({ merged, updates }: StoredUpdates, lengths: EditBase["lengths"]): string {
-  const beginnings = [merged.slice(0, lengths.merged), updates.slice(0, lengths.updates)];
-  return createHash("sha256").update(beginnings.join(";")).digest("base64");
+  const [whole = "", ...later] = merged.slice(0, lengths.merged);
+  const rest = [["", ...later], updates.slice(0, lengths.updates)].join(";");
+
+  // The hash is that of both lists as one text. Joining the first update too would copy most of the document.
+  return createHash("sha256").update(whole).update(rest).digest("base64");
 }

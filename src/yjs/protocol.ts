@@ -42,18 +42,23 @@ export function isStoredDocument(state: unknown): state is StoredUpdates {
 }
 
 /** Applies the updates in one transaction, so that an editor renders once. */
-export function applyUpdates(doc: Y.Doc, { merged, updates }: StoredUpdates, origin?: unknown): void {
+export function applyUpdates(
+  doc: Y.Doc,
+  { merged, updates }: StoredUpdates,
+  origin?: unknown,
+  decode = fromBase64,
+): void {
   function applyAll(): void {
-    for (const update of merged) Y.applyUpdateV2(doc, fromBase64(update));
-    for (const update of updates) Y.applyUpdate(doc, fromBase64(update));
+    for (const update of merged) Y.applyUpdateV2(doc, decode(update));
+    for (const update of updates) Y.applyUpdate(doc, decode(update));
   }
 
   Y.transact(doc, applyAll, origin, false);
 }
 
-export function docOf(stored: StoredUpdates): Y.Doc {
+export function docOf(stored: StoredUpdates, decode = fromBase64): Y.Doc {
   const doc = new Y.Doc();
-  applyUpdates(doc, stored);
+  applyUpdates(doc, stored, undefined, decode);
 
   return doc;
 }

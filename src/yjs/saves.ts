@@ -4,8 +4,8 @@ import { channelWith } from "../channels/channel-definition.js";
 import { type RoomDefinition, withSave } from "../channels/room-definition.js";
 import { DOCUMENT_SAVE_TASK } from "../rooms/saves/save-mark.js";
 import { isStateObject, valueIn } from "../rooms/state/overlay.js";
+import { decodeDocument } from "./decode-document.js";
 import type { DocumentState, StoredChannel } from "./document-state.js";
-import { docOf } from "./protocol.js";
 import { withMemory } from "./save-memory.js";
 import type { DocumentOptions } from "./with-document.js";
 
@@ -17,7 +17,7 @@ const untilSaved = { retryMs: Number.POSITIVE_INFINITY };
 /** Knows all jobs even without `save`, because a stored room may have them. */
 export function withSaves(channel: StoredChannel, { save }: DocumentOptions): StoredChannel {
   const saveCopy = async (topic: string, state: DocumentState): Promise<void> =>
-    void (await save?.(topic, docOf(state)));
+    void (await save?.(topic, decodeDocument(state)));
 
   // A node of 0.7 plans no save while `isSaving` is set, so whoever takes over its timer or task must clear that.
   const withStoredJobs = channel

@@ -10,9 +10,10 @@ import { Reply, requireSync } from "../shared/result.js";
 import { systemClock } from "../system/clock.js";
 import { checkUpdate } from "./check-update.js";
 import { newClientId, returnClientId, takeClientId } from "./client-ids.js";
+import { decodeDocument } from "./decode-document.js";
 import type { StoredUpdates } from "./document-state.js";
 import { baseOf, type EditBase } from "./edit-base.js";
-import { docOf, isStoredDocument, toBase64 } from "./protocol.js";
+import { isStoredDocument, toBase64 } from "./protocol.js";
 import { actions, type Edit, storeUpdate } from "./updates.js";
 
 /** As long as a client retries its push. */
@@ -32,7 +33,7 @@ const RETRY_AFTER_MS = 1_000;
  */
 export async function readDocument(room: { state(): Promise<unknown> }): Promise<Y.Doc | undefined> {
   const stored = updatesOf(await room.state());
-  return stored && docOf(stored);
+  return stored && decodeDocument(stored);
 }
 
 function updatesOf(state: unknown): StoredUpdates | undefined {
@@ -70,7 +71,7 @@ export async function editDocument<Result>(
   requireOk(await retrying(() => handle.call(actions.open, {})));
   const stored = await read(handle);
 
-  const doc = docOf(stored);
+  const doc = decodeDocument(stored);
   const base = baseOf(stored, doc);
   const id = takeClientId(author, doc);
   doc.clientID = id;

@@ -4,10 +4,10 @@ import { RoomChange } from "../rooms/commit/room-change.js";
 import type { Room } from "../rooms/room-types.js";
 import { error, type Reply } from "../shared/result.js";
 import type { CheckedUpdate } from "./check-update.js";
+import { decodeDocument } from "./decode-document.js";
 import { documentBytesMax, heapBytesOf } from "./decoded-size.js";
 import { append, compact, type DocumentState, type StoredUpdates } from "./document-state.js";
 import { containsBase, type EditBase } from "./edit-base.js";
-import { docOf } from "./protocol.js";
 import { schedulePurge } from "./purges.js";
 
 /** Nodes of different releases call each other's actions by these names. */
@@ -49,7 +49,7 @@ export function appendEdit(
   const { state } = room;
   if (base !== undefined && !containsBase(state, base)) return replaced;
 
-  const estimate = state.heapBytes ?? heapBytesOf(docOf(state));
+  const estimate = state.heapBytes ?? heapBytesOf(decodeDocument(state));
   const stateBefore = rememberUpdates(state);
   state.heapBytes = estimate + heapBytes;
   append(state, update, deletedLength);
@@ -60,7 +60,7 @@ export function appendEdit(
 
   // A document that was loaded above the limit can still shrink.
   // Its earlier size is measured, because a stored estimate is too low if release 0.6 has edited the room.
-  if (state.heapBytes > documentBytesMax && state.heapBytes > heapBytesOf(docOf(stateBefore()))) {
+  if (state.heapBytes > documentBytesMax && state.heapBytes > heapBytesOf(decodeDocument(stateBefore()))) {
     RoomChange.loggerOf(room).warn("room refused a change", {
       topic: room.topic,
       limit: "memory of a decoded document",

@@ -13,8 +13,9 @@ import { tooOld } from "../shared/load-package.js";
 import { andThen, error, type HandlerResult, Reply, toReply } from "../shared/result.js";
 import { awareness } from "./awareness.js";
 import { checkUpdate } from "./check-update.js";
+import { decodeDocument } from "./decode-document.js";
 import { type DocumentState, hasDeletedContent, type StoredUpdates, stateOf } from "./document-state.js";
-import { docOf, events, READ_ONLY } from "./protocol.js";
+import { events, READ_ONLY } from "./protocol.js";
 import { noteEdit, schedulePurge, withPurges } from "./purges.js";
 import { withSaves } from "./saves.js";
 import { actions, appendEdit, type Edit, storeUpdate } from "./updates.js";
@@ -91,7 +92,7 @@ export function withDocument<
       version: 2,
       oldestPageVersion: 1,
       migrate: ({ updates }: { updates: string[] }) => ({
-        ...stateOf(docOf({ merged: [], updates })),
+        ...stateOf(decodeDocument({ merged: [], updates })),
         unsavedEdits: 1,
       }),
     },
