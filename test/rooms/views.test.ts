@@ -1,7 +1,8 @@
+import fc from "fast-check";
 import { channel, error } from "simurgh";
 import { describe, expect, it } from "vitest";
 import { toJson } from "../../src/channels/delivery/payload.js";
-import { viewToJson } from "../../src/rooms/clients/view-json.js";
+import { type ViewOptions, viewToJson } from "../../src/rooms/clients/view-json.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
@@ -284,6 +285,122 @@ describe("the result of a view", () => {
 
     for (const result of [{ circle }, { big: 1n }, { later: Promise.resolve() }])
       expect(() => viewToJson(result)).toThrow(expect.objectContaining({ code: "payload_not_json" }));
+  });
+});
+
+describe("a view beside an earlier result", () => {
+  const part = () => ({ a: 1, b: "x", list: [null, {}] });
+  const earlier = viewToJson({ part: part() });
+
+  /** The text or the error, and the losses. */
+  function outcomeOf(result: unknown, options: ViewOptions) {
+    const losses: string[] = [];
+    const onLoss = ({ message }: Error) => void losses.push(message);
+
+    try {
+      return [JSON.stringify(viewToJson(result, { ...options, refusesInherited: true, onLoss })), losses];
+    } catch (cause) {
+      return [String(cause), losses];
+    }
+  }
+
+  it("shares the equal parts, and changes none of them", () => {
+    const before = Object(viewToJson({ n: 1, same: part(), items: [part(), part()] }));
+    const text = JSON.stringify(before);
+    const result = { n: 2, same: { ...part(), none: undefined }, items: [part(), { ...part(), a: 2 }] };
+    const after = Object(viewToJson(result, { earlier: before }));
+
+    expect(after.same).toBe(before.same);
+    expect(after.items[0]).toBe(before.items[0]);
+    expect(JSON.stringify(after)).toBe(JSON.stringify(result));
+    expect(JSON.stringify(before)).toBe(text);
+  });
+
+  it("keeps the containers of the new state, also if they equal those of the old one", () => {
+    const [oldCards, cards] = [deepFreeze([{ id: 1 }]), deepFreeze([{ id: 1 }])];
+    const before = viewToJson({ board: { cards: oldCards } });
+
+    expect(Object(viewToJson({ board: { cards } }, { earlier: before })).board.cards).toBe(cards);
+  });
+
+  it.each<[string, unknown]>([
+    ["another value", { ...part(), a: 2 }],
+    ["another type", { ...part(), a: "1" }],
+    ["another order of keys", { b: "x", a: 1, list: [null, {}] }],
+    ["one more key", { ...part(), c: 1 }],
+    ["one key less", { a: 1, b: "x" }],
+    ["an undefined field", { ...part(), list: undefined }],
+    ["an inherited field", Object.assign(Object.create({ list: [null, {}] }), { a: 1, b: "x" })],
+    ["a longer list", { ...part(), list: [null, {}, 1] }],
+    ["a shorter list", { ...part(), list: [null] }],
+    ["an object for a list", { ...part(), list: { 0: null, 1: {}, length: 2 } }],
+    ["a list for an object", { ...part(), list: [null, []] }],
+    ["an undefined item", { ...part(), list: [undefined, {}] }],
+    ["NaN", { ...part(), list: [Number.NaN, {}] }],
+    ["a Date", { ...part(), list: [null, new Date(0)] }],
+    ["a Map", { ...part(), list: [null, new Map([[1, 2]])] }],
+    ["a promise", { ...part(), list: [null, Promise.resolve()] }],
+    ["Object.prototype", { ...part(), list: [null, Object.prototype] }],
+    ["a hidden toJSON", Object.defineProperty(part(), "toJSON", { value: () => "other" })],
+    ["a list with toJSON", { ...part(), list: Object.assign([null, {}], { toJSON: () => "other" }) }],
+  ])("is the same as without it, for %s", (_what, value) => {
+    expect(outcomeOf({ part: value }, { earlier })).toEqual(outcomeOf({ part: value }, {}));
+  });
+
+  it("is the same as without it, for any JSON", () => {
+    const leaf = fc.constantFrom(null, 0, "", "a", true);
+    const key = fc.constantFrom("a", "1", "constructor", "__proto__");
+    const { value } = fc.letrec((tie) => ({
+      value: fc.oneof(
+        { maxDepth: 5 },
+        leaf,
+        fc.array(tie("value"), { maxLength: 2 }),
+        fc.array(fc.tuple(key, tie("value")), { maxLength: 2 }).map(Object.fromEntries),
+      ),
+    }));
+
+    fc.assert(
+      fc.property(value, value, (a, b) => {
+        const result = structuredClone([b, a, [a, b]]);
+        expect(outcomeOf(result, { earlier: viewToJson([a, a, [a, a]]) })).toEqual([
+          JSON.stringify(result),
+          [],
+        ]);
+      }),
+    );
+  });
+
+  it("counts the shared parts against the limit", () => {
+    for (let weightMax = 0; weightMax < 2_000; weightMax += 7)
+      expect(outcomeOf({ part: part() }, { earlier, weightMax })).toEqual(
+        outcomeOf({ part: part() }, { weightMax }),
+      );
+  });
+
+  it("gives each client its own fields, while they become equal and differ again", async () => {
+    const room = channel<object, { name: string }>()
+      .state(() => ({ cards: { Ada: 1, Bob: 1, Cyd: 2 } as Record<string, number> }))
+      .join(() => {})
+      .action("draw", ({ state }, _payload, { name }) => {
+        state.cards[name] = (state.cards[name] ?? 0) + 1;
+      })
+      .view(({ cards }, { name }) => ({ hand: [{ card: cards[name] }] }));
+    const node = await cluster().start(room);
+    const clients = [
+      await node.join("room:1", "Ada"),
+      await node.join("room:1", "Bob"),
+      await node.join("room:1", "Cyd"),
+    ];
+
+    for (const [drawer, cards] of [
+      [1, [1, 2, 2]],
+      [0, [2, 2, 2]],
+      [2, [2, 2, 3]],
+    ] as const) {
+      await clients[drawer]?.ask("draw");
+      await pass(10);
+      expect(clients.map(({ state }) => state)).toEqual(cards.map((card) => ({ hand: [{ card }] })));
+    }
   });
 });
 

@@ -1,5 +1,5 @@
 import { toJson } from "../../channels/delivery/payload.js";
-import type { Json } from "../../shared/json.js";
+import type { Json, JsonObject } from "../../shared/json.js";
 import { isPromise } from "../../shared/result.js";
 import {
   CONTAINER_WEIGHT,
@@ -9,11 +9,14 @@ import {
   VALUE_WEIGHT,
   WEIGHT_MAX,
 } from "../../shared/sendable.js";
-import type { JsonContainer } from "../state/changes.js";
+import { isJsonContainer, isList, isObject, type JsonContainer, ownValue } from "../state/changes.js";
 import { INHERITED_VALUES } from "../state/inherited-names.js";
 
 /** A deeper value may contain itself. */
 const DEPTH_MAX = 200;
+
+/** Each level down to this one is compared with the earlier result. So a value is compared a few times at most, however deep it is. */
+const COMPARED_DEPTH_MAX = 3;
 
 /** The weights here count each character once, but JSON can write it as `\u0001`. */
 const ESCAPE_LENGTH = 6;
@@ -29,6 +32,8 @@ export interface ViewOptions {
   readonly refusesInherited?: boolean;
   /** See `toSendable`. */
   readonly weightMax?: number;
+  /** An earlier result, even another client's. Its equal parts become those of the new one, so they are neither copied nor diffed. */
+  readonly earlier?: Json | undefined;
   /** Gets the first value whose content JSON has dropped. */
   readonly onLoss?: ((error: LossyValue) => void) | undefined;
 }
@@ -43,7 +48,7 @@ export function isConstant(value: unknown): value is JsonContainer {
  * Throws `payload_not_json` for values that JSON cannot write, and `TooLarge`.
  */
 export function viewToJson(result: unknown, options: ViewOptions = {}): Json {
-  const { refusesInherited = false, weightMax = WEIGHT_MAX, onLoss } = options;
+  const { refusesInherited = false, weightMax = WEIGHT_MAX, earlier, onLoss } = options;
   if (isConstant(result)) return result;
   if (refusesInherited && INHERITED_VALUES.has(result)) throw new InheritedValue();
 
@@ -56,7 +61,7 @@ export function viewToJson(result: unknown, options: ViewOptions = {}): Json {
 
   let json: Json | undefined;
   try {
-    json = conversion.convert(result, "", 0);
+    json = conversion.convert(result, "", 0, earlier);
   } catch (cause) {
     if (cause instanceof TooLarge || (refusesInherited && cause instanceof InheritedValue)) throw cause;
 
@@ -83,34 +88,40 @@ class ViewConversion {
   }
 
   /** Undefined for values that JSON leaves out. */
-  convert(value: unknown, key: string | number, depth: number): Json | undefined {
+  convert(value: unknown, key: string | number, depth: number, earlier: Json | undefined): Json | undefined {
     const weight = weightIfFrozen(value, depth);
-    this.#weigh(weight ?? CONTAINER_WEIGHT);
+    const mayBeEqual = weight === undefined && depth > 0 && isJsonContainer(earlier);
+    const equalWeight = mayBeEqual ? weightIfEqual(value, earlier) : undefined;
+    this.#weigh(weight ?? equalWeight ?? CONTAINER_WEIGHT);
 
     // `weightIfFrozen` has found that it's JSON.
     if (weight !== undefined) return value as Json;
+    if (equalWeight !== undefined) return earlier;
     if (value === undefined && typeof key === "string") return undefined;
     if (INHERITED_VALUES.has(value)) throw new InheritedValue();
     if (!isPlain(value)) return this.#convertOther(value, key);
     if (depth > DEPTH_MAX) throw new RangeError("the view is nested too deeply");
 
-    return Array.isArray(value) ? this.#convertList(value, depth + 1) : this.#convertObject(value, depth + 1);
+    const compared = depth < COMPARED_DEPTH_MAX ? earlier : undefined;
+    if (Array.isArray(value))
+      return this.#convertList(value, depth + 1, isList(compared) ? compared : undefined);
+    return this.#convertObject(value, depth + 1, isObject(compared) ? compared : undefined);
   }
 
-  #convertList(list: readonly unknown[], depth: number): JsonContainer {
+  #convertList(list: readonly unknown[], depth: number, earlier: readonly Json[] | undefined): JsonContainer {
     const items: Json[] = [];
     for (let index = 0; index < list.length; index++)
-      items.push(this.convert(list[index], index, depth) ?? null);
+      items.push(this.convert(list[index], index, depth, earlier?.[index]) ?? null);
     return items;
   }
 
-  #convertObject(object: object, depth: number): JsonContainer {
+  #convertObject(object: object, depth: number, earlier: JsonObject | undefined): JsonContainer {
     // Spreading defines the keys, so `__proto__` is a key like any other.
     const copy: Record<string, Json> = { ...object };
 
     for (const key of Object.keys(copy)) {
       this.#weigh(key.length);
-      const child = this.convert(copy[key], key, depth);
+      const child = this.convert(copy[key], key, depth, earlier && ownValue(earlier, key));
       if (child === undefined) delete copy[key];
       else copy[key] = child;
     }
@@ -160,6 +171,65 @@ function weightIfFrozen(value: unknown, depth: number): number | undefined {
 
   constants.set(value, weight);
   return weight;
+}
+
+/** Undefined unless the value is plain JSON, apart from undefined fields, and has the same text as `earlier`. */
+function weightIfEqual(value: unknown, earlier: Json | undefined): number | undefined {
+  if (typeof earlier !== "object" || earlier === null) {
+    if (value !== earlier) return undefined;
+    return typeof value === "string" ? VALUE_WEIGHT + value.length : VALUE_WEIGHT;
+  }
+
+  // The diffs of all clients compare a changed part of the state only once.
+  const known = constants.get(earlier);
+  if (known !== undefined) return value === earlier ? known : undefined;
+
+  if (!isList(earlier)) return isLiteral(value) ? weightIfEqualFields(value, earlier) : undefined;
+  return isPlain(value) && Array.isArray(value) ? weightIfEqualItems(value, earlier) : undefined;
+}
+
+/** Whether JSON writes an object by its keys. It misses some such objects, but is several times faster than `isPlain`. */
+function isLiteral(value: unknown): value is Readonly<Record<string, unknown>> {
+  if (typeof value !== "object" || value === null || value === Object.prototype || Array.isArray(value))
+    return false;
+
+  const fields: { readonly constructor?: unknown; readonly toJSON?: unknown } = value;
+  return fields.constructor === Object && fields.toJSON === undefined;
+}
+
+function weightIfEqualItems(list: readonly unknown[], earlier: readonly Json[]): number | undefined {
+  if (list.length !== earlier.length) return undefined;
+
+  let weight = CONTAINER_WEIGHT;
+  for (let index = 0; index < list.length; index++) {
+    const itemWeight = weightIfEqual(list[index], earlier[index]);
+    if (itemWeight === undefined) return undefined;
+    weight += itemWeight;
+  }
+  return weight;
+}
+
+function weightIfEqualFields(
+  object: Readonly<Record<string, unknown>>,
+  earlier: JsonObject,
+): number | undefined {
+  const earlierKeys = Object.keys(earlier);
+  let weight = CONTAINER_WEIGHT;
+  let count = 0;
+
+  // This runs for each object of each client's view. With `Object.keys`, it takes a third longer.
+  for (const key in object) {
+    // biome-ignore lint/suspicious/noPrototypeBuiltins: V8 removes only this form of the check from such a loop.
+    if (!Object.prototype.hasOwnProperty.call(object, key)) continue;
+
+    const value = object[key];
+    if (value !== undefined && key !== earlierKeys[count++]) return undefined;
+
+    const valueWeight = value === undefined ? CONTAINER_WEIGHT : weightIfEqual(value, earlier[key]);
+    if (valueWeight === undefined) return undefined;
+    weight += key.length + valueWeight;
+  }
+  return count === earlierKeys.length ? weight : undefined;
 }
 
 /** Whether JSON writes a value by its items or keys. Test runners such as Jest have an `Object` of their own. */

@@ -29,6 +29,8 @@ export class Views {
   readonly #state: StateValue;
   readonly #losses: ViewLosses;
   #sight: Sight;
+  /** The latest result of a personal view. */
+  #latest: Json | undefined = undefined;
 
   constructor(view: View | undefined, state: StateValue, losses: ViewLosses) {
     this.#state = state;
@@ -38,8 +40,8 @@ export class Views {
     else this.#sight = { kind: view.length >= 2 ? "personal" : "untried", view };
   }
 
-  /** `stored` has the members as the record has them. Throws what the view throws. */
-  of(assigns: object, stored?: Viewer): StateValue {
+  /** `stored` has the members as the record has them. `shown` is what this client has. Throws what the view throws. */
+  of(assigns: object, stored?: Viewer, shown?: StateValue): StateValue {
     if (this.#sight.kind === "common") return this.#sight.result;
 
     const viewer = stored && ownViewerOf(stored, assigns);
@@ -52,7 +54,11 @@ export class Views {
 
     // Otherwise a user named `constructor` would pass `name in state.admins`, and see what only those may see.
     const hasSuchName = namesOfUser(assigns, viewer?.member).length > 0;
-    return hasSuchName ? this.#runHidingNames(runView) : this.#run(runView);
+    if (hasSuchName) return this.#runHidingNames(runView);
+
+    // Views mostly differ in a few fields. The first client keeps the other parts from its last state, and passes them on to the next.
+    this.#latest = this.#run(runView, this.#latest ?? (shown && plainOf(shown)));
+    return this.#latest;
   }
 
   /** Whether other clients may get the same result from `of`. */
@@ -87,9 +93,9 @@ export class Views {
   }
 
   /** The view runs as plain JavaScript, unless it then fails or returns an inherited value: `hands[name] ?? []`. */
-  #run(view: (state: Json) => unknown): Json {
+  #run(view: (state: Json) => unknown, earlier?: Json): Json {
     try {
-      return this.#toJson(view(plainOf(this.#state)), true);
+      return this.#toJson(view(plainOf(this.#state)), true, earlier);
     } catch (cause) {
       if (!isTypeError(cause)) throw cause;
     }
@@ -110,12 +116,13 @@ export class Views {
     return runOn(plainOf(this.#state));
   }
 
-  #toJson(result: unknown, refusesInherited: boolean): Json {
+  #toJson(result: unknown, refusesInherited: boolean, earlier?: Json): Json {
     // A view may always show the whole state.
     const weightMax = WEIGHT_MAX + sizeOf(this.#state).heapBytes;
     return viewToJson(requireSync("view", result) ?? null, {
       refusesInherited,
       weightMax,
+      earlier,
       onLoss: this.#losses.onLoss,
     });
   }
