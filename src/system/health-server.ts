@@ -89,9 +89,13 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
     }
 
     launched.unref();
-    launched.on("message", async (request: NumberedRequest) =>
-      launched.postMessage(await answerTo(request, options)),
-    );
+    launched.on("message", async (request: NumberedRequest) => {
+      const answer = await answerTo(request, options);
+
+      // Bytes can move to the thread. A text, such as a room's state, would be copied twice on its way.
+      const body = new TextEncoder().encode(answer.body);
+      launched.postMessage({ ...answer, body }, [body.buffer]);
+    });
     launched.on("error", (error) => logger.error("health checks failed", { error: error.message }));
     launched.on("exit", () => restart({ host, port: listening }));
     return listening;

@@ -74,6 +74,26 @@ describe("the health server", () => {
     expect(await sendRaw(port, request)).toMatch(/^HTTP\/1.1 503 /);
   });
 
+  it.each([
+    ["no body", undefined],
+    ["characters of several bytes", "é€😀"],
+    ["a large body", "é".repeat(300_000)],
+  ])("passes on an answer with %s, also a second time", async (_what, body) => {
+    const answer = body === undefined ? { status: 200 } : { status: 200, body };
+    health = await startHealthServer({
+      address: { host: "127.0.0.1", port: 0 },
+      isReady: () => true,
+      isServing: () => true,
+      answer: () => answer,
+      logger: silentLogger,
+    });
+
+    for (const path of ["/api/state/a", "/metrics"]) {
+      const response = await fetch(`http://127.0.0.1:${health.port}${path}`);
+      expect(await response.text()).toBe(body ?? "");
+    }
+  });
+
   it("answers checks of any path, and 404 to other methods on unknown paths", async () => {
     const port = await start();
     const statuses = async (path: string) => {
