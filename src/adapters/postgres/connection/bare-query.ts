@@ -1,47 +1,61 @@
 import type { ClientBase, Connection, Submittable } from "pg";
 
-type Value = string | Buffer | null;
+export interface BareStatement {
+  /** The server keeps a statement that has a name. Each name MUST have only one text. */
+  readonly name?: string | undefined;
+  readonly text: string;
+  readonly values: (string | Buffer | null)[];
+}
 
 /** The columns of a row, as text. */
-type Row = readonly (string | null)[];
+export type Columns = readonly (string | null)[];
+
+/** The names that each connection has prepared. */
+const preparedNames = new WeakMap<Connection, Set<string>>();
 
 /**
- * Runs a statement, and resolves with its last row. Unlike `client.query`, it does not ask for the names and types of the columns, which
- * are most of a small answer.
+ * Runs statements in one transaction and one round trip, and resolves with the rows of all. `client.query` can do that only without
+ * values. It also asks for the names and types of the columns, which are most of a small answer.
  */
-export function queryBare(client: ClientBase, text: string, values: Value[]): Promise<Row | undefined> {
+export function queryBare(client: ClientBase, statements: readonly BareStatement[]): Promise<Columns[]> {
   return new Promise((resolve, reject) => {
-    client.query(new BareQuery(text, values, (error, row) => (error ? reject(error) : resolve(row))));
+    client.query(new BareQuery(statements, (error, rows = []) => (error ? reject(error) : resolve(rows))));
   });
 }
 
-type Callback = (error: Error | undefined, row?: Row) => void;
+type Callback = (error: Error | undefined, rows?: Columns[]) => void;
 
 /** `pg` calls these methods, as it does those of `pg-cursor`. */
 class BareQuery implements Submittable {
-  /** `pg` wraps it if the URL sets a timeout. */
+  /** `pg` wraps it for its timeout. */
   callback: Callback;
-  readonly #text: string;
-  readonly #values: Value[];
-  #row: Row | undefined = undefined;
+  readonly #statements: readonly BareStatement[];
+  readonly #rows: Columns[] = [];
 
-  constructor(text: string, values: Value[], callback: Callback) {
-    this.#text = text;
-    this.#values = values;
+  constructor(statements: readonly BareStatement[], callback: Callback) {
+    this.#statements = statements;
     this.callback = callback;
   }
 
   submit(connection: Connection): void {
+    const prepared = preparedNames.get(connection);
+
     connection.stream.cork();
-    connection.parse({ name: "", text: this.#text, types: [] }, true);
-    connection.bind({ values: this.#values }, true);
-    connection.execute({}, true);
+    for (const { name = "", text, values } of this.#statements) {
+      if (!prepared?.has(name)) {
+        // An earlier query may have prepared it, and failed afterwards.
+        if (name !== "") connection.close({ type: "S", name }, true);
+        connection.parse({ name, text, types: [] }, true);
+      }
+      connection.bind({ statement: name, values }, true);
+      connection.execute({}, true);
+    }
     connection.sync();
     connection.stream.uncork();
   }
 
-  handleDataRow({ fields }: { readonly fields: Row }): void {
-    this.#row = fields;
+  handleDataRow({ fields }: { readonly fields: Columns }): void {
+    this.#rows.push(fields);
   }
 
   handleCommandComplete(): void {}
@@ -50,7 +64,12 @@ class BareQuery implements Submittable {
     this.callback(error);
   }
 
-  handleReadyForQuery(): void {
-    this.callback(undefined, this.#row);
+  /** `pg` does not call it after an error of the server. */
+  handleReadyForQuery(connection: Connection): void {
+    const prepared = preparedNames.get(connection) ?? new Set();
+    for (const { name } of this.#statements) if (name !== undefined) prepared.add(name);
+    preparedNames.set(connection, prepared);
+
+    this.callback(undefined, this.#rows);
   }
 }

@@ -83,6 +83,8 @@ export class Dialer {
       connectionTimeoutMillis: POSTGRES_TIMEOUT_MS,
       query_timeout: POSTGRES_TIMEOUT_MS,
       ...options,
+      // A connection runs one query at a time, and in this mode `pg` would refuse `queryBare`.
+      pipeline: false,
     });
 
     // `pg` prefers the values of the URL: its name, and its password also if it has none.

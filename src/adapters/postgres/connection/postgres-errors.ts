@@ -13,6 +13,8 @@ export const sqlStates = {
   /** A standby cannot read an unlogged table, or begin a transaction that may write. */
   standby: "0A000",
   readOnly: "25006",
+  /** A transaction that has begun cannot change its isolation level. */
+  otherIsolation: "25001",
   notPermitted: "42501",
   /** The role, its password, the database, and the permission to connect. */
   wrongLogin: ["28000", "28P01", "3D000", "42501"],

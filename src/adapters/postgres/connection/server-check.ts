@@ -9,7 +9,7 @@ const CHECKS = { perS: 1, burst: 5 };
 /** While writes are refused, the pause between two checks doubles from the first of these times to the second. */
 const PAUSE_MS = { first: 1_000, max: 10_000 };
 
-/** A column for the first row of a statement, by which a pool notices a read-only session. */
+/** A column by which a pool notices a read-only session. */
 export const readOnlyColumn = "current_setting('transaction_read_only') as is_read_only";
 
 export class OtherServerError extends Error {

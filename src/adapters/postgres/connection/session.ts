@@ -1,4 +1,5 @@
 import type { ClientBase, QueryResult } from "pg";
+import type { Columns } from "./bare-query.js";
 
 /** One connection, or any of a pool. */
 export interface Session {
@@ -17,6 +18,11 @@ export async function resultsOf(
   name = "",
 ): Promise<QueryResult[]> {
   return listOf(await client.query({ name, text, values: [...values], types: asText }));
+}
+
+/** The rows of the last statement in a query. */
+export async function columnsOf(client: ClientBase, text: string): Promise<Columns[]> {
+  return rowsOfLast(await client.query({ text, types: asText, rowMode: "array" }));
 }
 
 export function rowsOfLast(results: QueryResult | QueryResult[]): QueryResult["rows"] {

@@ -31,12 +31,8 @@ export async function exchange(
   batch: Buffer | undefined,
   position: number | undefined,
 ): Promise<Exchanged> {
-  const row = await queryBare(client, exchangeSql(schema), [
-    cluster,
-    id,
-    batch ?? null,
-    position?.toString() ?? null,
-  ]);
+  const values = [cluster, id, batch ?? null, position?.toString() ?? null];
+  const row = (await queryBare(client, [{ text: exchangeSql(schema), values }])).at(-1);
   if (row === undefined) throw new Error(`${schema}.engine_exchange has returned nothing`);
 
   const [readUntil, lastN, isBusy, usedBytes, batches] = row;

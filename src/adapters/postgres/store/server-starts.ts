@@ -1,7 +1,7 @@
 import type { Logger } from "../../../shared/logger.js";
 import { errorClassOf, faultOf, hasCode, sqlStates } from "../connection/postgres-errors.js";
 import type { Session } from "../connection/session.js";
-import { requireKeysSql } from "./store-sql.js";
+import { storeKeysSql } from "./store-sql.js";
 
 /**
  * Notices that the files of a cleanly stopped server were put back, which looks like a clean restart. The store lists each start of its
@@ -21,7 +21,7 @@ export class ServerStarts {
 
   /** Call it before a new link is used. */
   async check(session: Session): Promise<void> {
-    const statement = `with keys as (${requireKeysSql(this.#schema)}) select * from ${this.#schema}.check_run($1, $2)`;
+    const statement = `with keys as (select ${storeKeysSql(this.#schema)}) select * from ${this.#schema}.check_run($1, $2)`;
 
     try {
       [this.#known] = await session.query<{ run: string; epoch: string }>(statement, [

@@ -40,12 +40,12 @@ const indexes = [
 ] as const;
 
 /**
- * A query that fails while a key of the store is missing. `pg_restore` adds the keys last: before that, a read would miss rows, and a
+ * An expression that fails while a key of the store is missing. `pg_restore` adds the keys last: before that, a read would miss rows, and a
  * write could make the restore fail.
  */
-export function requireKeysSql(schema: string): string {
+export function storeKeysSql(schema: string): string {
   // One constant for each key: only then does PostgreSQL parse a prepared statement again after a key was dropped.
-  return `select array[${storeKeys.map(({ name }) => `'${schema}.${name}'`).join()}]::regclass[]`;
+  return `array[${storeKeys.map(({ name }) => `'${schema}.${name}'`).join()}]::regclass[]`;
 }
 
 /** Gives rooms and history a new epoch. If the table is empty, the next reader does that. */
