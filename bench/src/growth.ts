@@ -1,11 +1,12 @@
 /** What a room costs although little changes in it, beside the last release. */
 
 import { benchQuietRooms } from "./growth/quiet.js";
+import { benchReads } from "./growth/reads.js";
 import { benchReconnects } from "./growth/reconnects.js";
 import { benchWal } from "./growth/wal.js";
 import { withStore } from "./rooms/actions/stores.js";
 
-const PARTS = { reconnects: benchReconnects, wal: benchWal, quiet: benchQuietRooms };
+const PARTS = { reconnects: benchReconnects, wal: benchWal, quiet: benchQuietRooms, reads: benchReads };
 
 /** Arguments: names of parts, to run only these. */
 export async function benchGrowth(words: readonly string[]): Promise<void> {

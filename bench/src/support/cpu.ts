@@ -33,6 +33,11 @@ export async function postgresCpuS(client: pg.Client): Promise<number> {
   return sum([statOf(own.parentPid), own, ...others].map((stat) => stat?.cpuS ?? 0));
 }
 
+/** The CPU time of these processes' main threads. The scheduler counts nanoseconds, so it also suits short measurements. */
+export function schedulerCpuS(pids: readonly number[]): number {
+  return sum(pids.map((pid) => Number(textOf(`/proc/${pid}/schedstat`).split(" ")[0]))) / 1e9;
+}
+
 function statOf(pid: number | undefined): ProcessStat | undefined {
   const stat = textOf(`/proc/${pid}/stat`);
   if (stat === "") return undefined;
