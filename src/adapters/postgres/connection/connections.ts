@@ -1,4 +1,5 @@
 import type { Client } from "pg";
+import { afterWaiting } from "../../../shared/after-waiting.js";
 import type { Cancel, Clock } from "../../../shared/clock.js";
 import { hangUp, POSTGRES_TIMEOUT_MS } from "./dialer.js";
 import { PoolBusyError } from "./postgres-errors.js";
@@ -83,7 +84,7 @@ export class Connections {
   #wait(): Promise<Client> {
     return new Promise((resolve, reject) => {
       // Without an open connection, the attempt to open one tells what is wrong.
-      const cancelTimeout = this.#host.clock.after(POSTGRES_TIMEOUT_MS, () => {
+      const cancelTimeout = afterWaiting(this.#host.clock, POSTGRES_TIMEOUT_MS, () => {
         if (this.#open.size > 0) this.#dequeue(waiter).reject(new PoolBusyError());
       });
       const waiter = { resolve, reject, cancelTimeout };
