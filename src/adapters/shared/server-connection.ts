@@ -1,8 +1,8 @@
+import { afterWaiting } from "../../shared/after-waiting.js";
 import { reconnectPauseMs } from "../../shared/backoff.js";
 import type { Clock } from "../../shared/clock.js";
 import { connectError, reasonOf } from "../../shared/connect-error.js";
 import { SimurghError } from "../../shared/errors.js";
-import { resultWithin } from "../../shared/settles-within.js";
 import { systemRandom } from "../../system/random.js";
 import type { BrokerConnect } from "./driver.js";
 import type { ErrorClass } from "./error-class.js";
@@ -90,7 +90,14 @@ export class ServerConnection<Link extends { destroy(): void }> {
 
   #limited<Result>(result: Promise<Result>): Promise<Result> {
     const { workMs } = this.#connector;
-    return workMs === undefined ? result : resultWithin(this.#clock, workMs, result);
+    if (workMs === undefined) return result;
+
+    return new Promise((resolve, reject) => {
+      const cancel = afterWaiting(this.#clock, workMs, () =>
+        reject(new Error(`no answer within ${workMs} ms`)),
+      );
+      result.then(resolve, reject).finally(cancel);
+    });
   }
 
   #currentAttempt(): Attempt<Link> {
