@@ -1,6 +1,7 @@
 import type { PubSub } from "../channels/delivery/pubsub.js";
 import type { SessionHost } from "../channels/host.js";
 import type { NodeHistory } from "../history/node-history.js";
+import { Beat } from "./jobs/beat.js";
 import { RoomMemory } from "./limits/memory.js";
 import { TaskBudget } from "./limits/task-budget.js";
 import { UnchangedRooms } from "./limits/unchanged-rooms.js";
@@ -44,6 +45,7 @@ export function createRooms(
     ids: new Ids(random),
     memory: new RoomMemory(options.memoryBytesMax, clock, logger),
     taskBudget: new TaskBudget(),
+    beat: new Beat(clock),
     unchangedRooms: UnchangedRooms.of(store),
     crashes: undefined,
   });

@@ -93,6 +93,7 @@ export interface ConnectionChange extends Identified {
   readonly isConnected: boolean;
 }
 
+/** Commits some of the waiting updates of a task. Its reply has an `UpdateOutcome`, unless the node has refused it or given up. */
 export interface TaskUpdate extends Identified {
   readonly kind: "task-update";
   readonly lease: string;
@@ -100,7 +101,15 @@ export interface TaskUpdate extends Identified {
   readonly signal: AbortSignal;
   /** See `TaskBudget.needCopies`. */
   readonly needsCopy: boolean;
-  readonly change: (room: UntypedRoom) => unknown;
+  /** The oldest first. The list grows while the operation waits, so a commit that comes late takes more. */
+  readonly updates: readonly { readonly change: (room: UntypedRoom) => unknown }[];
+}
+
+export interface UpdateOutcome {
+  /** How many of the updates have committed. */
+  readonly count: number;
+  /** In an error reply: why the next one has failed. */
+  readonly reason?: unknown;
 }
 
 export interface TaskEnd extends Identified {
@@ -121,7 +130,7 @@ export function heapBytesOf(operation: Operation): number {
   return OPERATION_BYTES + 2 * (payload.length + assigns.length) + CONTAINER_BYTES * countPartsIn(payload);
 }
 
-const OPERATION_BYTES = 500;
+export const OPERATION_BYTES = 500;
 
 /** The session keeps the parsed push until its reply. This is half of an empty object, because both caller and writer count it. */
 const CONTAINER_BYTES = 32;

@@ -4,6 +4,7 @@ import type { ReportError } from "../shared/error-hook.js";
 import type { Logger } from "../shared/logger.js";
 import type { Pacer } from "../shared/pacer.js";
 import { type Random, randomText } from "../shared/random.js";
+import type { Beat } from "./jobs/beat.js";
 import type { RoomMemory } from "./limits/memory.js";
 import type { SizeLimits } from "./limits/size-limits.js";
 import type { TaskBudget } from "./limits/task-budget.js";
@@ -43,6 +44,7 @@ export interface RoomContext {
   readonly pacer: Pacer;
   readonly memory: RoomMemory;
   readonly taskBudget: TaskBudget;
+  readonly beat: Beat;
   readonly unchangedRooms: UnchangedRooms;
   /** By how much the next tick can be late on purpose. 0 outside of tests: see `RestingClock`. */
   readonly restMs: () => number;

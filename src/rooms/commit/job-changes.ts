@@ -1,4 +1,4 @@
-import type { RoomDefinition } from "../../channels/room-definition.js";
+import type { RoomDefinition, UntypedRoom } from "../../channels/room-definition.js";
 import type { Reply } from "../../shared/result.js";
 import { encodeFailedJob } from "../codec.js";
 import { failures } from "../failures.js";
@@ -79,7 +79,7 @@ export class JobChanges {
     return undefined;
   }
 
-  updateByTask({ lease, signal, change, needsCopy }: TaskUpdate): Reply {
+  updateByTask({ lease, signal, needsCopy }: TaskUpdate, change: (room: UntypedRoom) => unknown): Reply {
     const job = this.#taskWithLease(lease);
     if (job === undefined || signal.aborted) return failures.taskAborted;
 

@@ -4,12 +4,11 @@ import type {
   UntypedRoom,
   UntypedTask,
 } from "../../channels/room-definition.js";
-import { SimurghError } from "../../shared/errors.js";
 import type { Reply } from "../../shared/result.js";
 import { reportCrash, summaryOf } from "../commit/crashes.js";
 import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
-import type { RoomRecord, TaskJob } from "../record.js";
+import { DEDUPLICATION_WINDOW_MS, type RoomRecord, type TaskJob } from "../record.js";
 import type { RoomContext } from "../room-context.js";
 import { OutdatedRoom } from "../saves/save-attempt.js";
 import { isFailedClone, isNewerThanCode } from "../state/state.js";
@@ -17,6 +16,9 @@ import { endedTopicOf } from "../storage/system-keys.js";
 import { HeldStates } from "./held-states.js";
 import { TaskState } from "./task-state.js";
 import { UpdateBatcher } from "./update-batcher.js";
+
+/** How long a slow node tries to commit an update. The log must still have the reply if an earlier try has committed. */
+const UPDATE_MS_MAX = DEDUPLICATION_WINDOW_MS / 2;
 
 /** How tasks reach their room. Both operations are committed on this node. */
 interface Requests {
@@ -148,7 +150,11 @@ class Attempt {
     this.#save = save;
     this.state = state;
     this.startedAtMs = context.clock.monotonic();
-    this.#batcher = new UpdateBatcher(context.clock);
+    this.#batcher = new UpdateBatcher(context, {
+      signal: this.#controller.signal,
+      commit: (updates) => this.#commit(updates),
+      onFailed: (cause) => this.#fail(cause),
+    });
 
     const callback = host.definition.tasks.get(job.name);
     this.#needsCopies = callback !== undefined && context.taskBudget.needCopies.has(callback);
@@ -177,7 +183,7 @@ class Attempt {
       };
       if (this.#needsCopies) await state.waitForCopy(task.signal);
       await this.#context.pacer.run(() => (this.#isOver ? undefined : callback?.(task, this.#save)));
-      this.#batcher.end();
+      this.#batcher.stopHolding();
       await this.#lastUpdate;
       this.#end("done");
     } catch (cause) {
@@ -212,7 +218,7 @@ class Attempt {
 
     this.#isOver = true;
     this.#controller.abort(new DOMException(why, "AbortError"));
-    this.#batcher.end();
+    this.#batcher.stopHolding();
   }
 
   /** Ends the attempt without a failure. The task starts again on its successor, or else on any node. */
@@ -224,45 +230,44 @@ class Attempt {
   }
 
   #update(change: (room: UntypedRoom) => unknown): Promise<void> {
-    const batchEnded = this.#batcher.wait();
-    const update =
-      batchEnded === undefined ? this.#commit(change) : batchEnded.then(() => this.#commit(change));
-
-    // A task need not await its updates. If one fails, later ones must not continue as if it had committed.
-    update.catch((cause: unknown) => this.#fail(cause));
-    this.#lastUpdate = update;
-    return batchEnded === undefined ? update : this.#batcher.endWhenAwaited(update);
+    this.#lastUpdate = this.#batcher.add((room) => {
+      try {
+        return change(room);
+      } catch (cause) {
+        // `edit` deals with a clone that fails within the update.
+        if (!isFailedClone(cause)) this.#detectNeedForCopies(cause);
+        throw cause;
+      }
+    });
+    return this.#lastUpdate;
   }
 
-  async #commit(change: (room: UntypedRoom) => unknown): Promise<void> {
+  /**
+   * A call times out whether the store or this node is slow, so it is repeated unless a request to the store has failed. It keeps its id,
+   * so it commits once.
+   */
+  async #commit(updates: TaskUpdate["updates"]): Promise<Reply> {
+    const { ids, clock, counters, options } = this.#context;
     const { signal } = this.#controller;
-    const { ids, clock, options } = this.#context;
-    signal.throwIfAborted();
-
-    const deadlineMs = clock.now() + options.timeoutMs;
-    const reply = await this.#host.update({
+    const operation: TaskUpdate = {
       kind: "task-update",
       id: ids.next(),
-      deadlineMs,
+      deadlineMs: clock.now() + UPDATE_MS_MAX,
       lease: this.#lease,
       signal,
       needsCopy: this.#needsCopies,
-      change: (room) => {
-        try {
-          return change(room);
-        } catch (cause) {
-          // `edit` deals with a clone that fails within the update.
-          if (!isFailedClone(cause)) this.#detectNeedForCopies(cause);
-          throw cause;
-        }
-      },
-    });
-    if (reply.status === "ok") return;
+      updates,
+    };
 
-    // A failed update also aborts the attempt, but its reason says more.
-    const { reason } = Object(reply.response);
-    if (reason === failures.taskAborted.response.reason) signal.throwIfAborted();
-    throw new SimurghError("room_unavailable", `task.update failed: ${reason}`);
+    for (;;) {
+      const storeErrors = counters.store_errors_total;
+      const timesOutAtMs = clock.monotonic() + options.timeoutMs;
+      const reply = await this.#host.update(operation);
+
+      const hasTimedOut = reply === failures.unavailable && clock.monotonic() >= timesOutAtMs;
+      const isNodeSlow = hasTimedOut && counters.store_errors_total === storeErrors;
+      if (!isNodeSlow || signal.aborted || clock.now() >= operation.deadlineMs) return reply;
+    }
   }
 
   #fail(cause: unknown): void {
