@@ -15,9 +15,8 @@ export async function resultsOf(
   client: ClientBase,
   text: string,
   values: readonly unknown[] = [],
-  name = "",
 ): Promise<QueryResult[]> {
-  return listOf(await client.query({ name, text, values: [...values], types: asText }));
+  return listOf(await client.query({ text, values: [...values], types: asText }));
 }
 
 /** The rows of the last statement in a query. */

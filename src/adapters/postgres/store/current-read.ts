@@ -1,7 +1,7 @@
+import { textArray } from "../connection/binary-array.js";
 import { LOCK_WAIT, limitLockWait } from "../connection/lock-timeout.js";
 import type { Read } from "../connection/pool.js";
 import { readOnlyColumn } from "../connection/server-check.js";
-import { textArray } from "../connection/text-array.js";
 import { literal, literalArray } from "./literals.js";
 import { storeKeys, storeKeysSql } from "./store-sql.js";
 
