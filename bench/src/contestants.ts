@@ -24,6 +24,7 @@ export interface Contestant {
   /** The path of its program, relative to this folder. */
   readonly script: string;
   readonly args?: readonly string[];
+  readonly nodeArgs?: readonly string[];
   /** The program that runs it. Default: Node.js. */
   readonly runtime?: string;
   /** Measurements that do not apply to it. */

@@ -29,10 +29,17 @@ export async function benchCosts(words: readonly string[]): Promise<void> {
     if (words.length > 0 && !words.includes(row.name)) continue;
 
     const costs = await measure(row, folders);
-    lines.push([row.title, `x${row.aim}`, ...costs.flatMap((one) => cellsOf(one, row.unit))]);
+    lines.push([row.title, ...costs.flatMap((one) => cellsOf(one, row.unit)), `x${row.aim}`]);
   }
 
-  show(table(["", "aim", "ratio", "costs", `${LAST_RELEASE}: ratio`, "costs"], lines));
+  show(
+    table(
+      ["", "ratio", "costs"],
+      lines.map((line) => line.slice(0, 3)),
+    ),
+  );
+  // The manual does not compare versions of Simurgh, so this table is only printed.
+  console.log(table(["", "ratio", "costs", `${LAST_RELEASE}: ratio`, "costs", "aim"], lines));
 }
 
 /** The versions and their two cases take turns, so that a busy machine slows all of them alike. */

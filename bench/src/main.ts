@@ -98,7 +98,7 @@ const benches: Readonly<
     run: benchRooms,
   },
   growth: {
-    what: "the cost of a reconnect, of a small change in PostgreSQL's log, and of quiet rooms; needs DATABASE_URL; arguments: reconnects, wal, quiet",
+    what: "the cost of a reconnect, of a small change in PostgreSQL's log, of quiet rooms, and of a read; needs DATABASE_URL; arguments: reconnects, wal, quiet, reads",
     run: benchGrowth,
   },
   costs: {

@@ -31,7 +31,13 @@ export class Pair {
 
   constructor(contestant: Contestant) {
     this.contestant = contestant;
-    this.#server = new BenchProcess(contestant.script, SERVER_CORE, contestant.args, [], contestant.runtime);
+    this.#server = new BenchProcess(
+      contestant.script,
+      SERVER_CORE,
+      contestant.args,
+      contestant.nodeArgs,
+      contestant.runtime,
+    );
     this.#load = new BenchProcess("./load/worker.js", LOAD_CORE);
   }
 
@@ -213,8 +219,8 @@ export async function measureReplies(pairs: readonly Pair[], slices: number): Pr
   await inTurn(pairs, "ping+reply", slices, (pair) => pair.pings());
 }
 
-/** Measures new servers: their first joins, and their memory, because busy ones have free heap. */
-export async function measureNew(pairs: readonly Pair[]): Promise<void> {
+/** Measures new servers: their first joins, and their memory, because busy ones have free heap. `idleArgs` are Node's for the memory. */
+export async function measureNew(pairs: readonly Pair[], idleArgs: readonly string[] = []): Promise<void> {
   for (let round = 0; round < NEW_ROUNDS; round++) {
     console.log(`measuring: new processes, round ${round + 1} of ${NEW_ROUNDS}`);
 
@@ -223,7 +229,8 @@ export async function measureNew(pairs: readonly Pair[]): Promise<void> {
       pair.note("first joins", first);
     }
     for (const pair of pairs.filter((one) => one.answers("idle bytes"))) {
-      const [bytes, heap] = await withPairs([pair.contestant], async ([fresh = pair]) => fresh.idle());
+      const contestant = { ...pair.contestant, nodeArgs: idleArgs };
+      const [bytes, heap] = await withPairs([contestant], async ([fresh = pair]) => fresh.idle());
       pair.note("idle bytes", bytes);
       if (pair.answers("idle heap")) pair.note("idle heap", heap);
     }
