@@ -35,7 +35,7 @@ export function containsBase(stored: StoredUpdates, base: EditBase): boolean {
 
 function hashOf({ merged, updates }: StoredUpdates, lengths: EditBase["lengths"]): string {
   const [whole = "", ...later] = merged.slice(0, lengths.merged);
-  const rest = [["", ...later], updates.slice(0, lengths.updates)].join(";");
+  const rest = `${["", ...later].join(",")};${updates.slice(0, lengths.updates).join(",")}`;
 
   // The hash is that of both lists as one text. Joining the first update too would copy most of the document.
   return createHash("sha256").update(whole).update(rest).digest("base64");

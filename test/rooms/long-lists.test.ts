@@ -35,13 +35,14 @@ describe("a keyed list", () => {
             if (kind === "set") for (const edited of [list, model]) edited.set(one.id, one);
             if (kind === "delete") for (const edited of [list, model]) edited.delete(one.id);
             if (kind === "clear" && one.value === 0) for (const edited of [list, model]) edited.clear();
-            if (kind === "commit") stored = Object.freeze(list.values());
+            if (kind === "commit") stored = Object.freeze(list.toStored());
             if (kind === "discard") [list, model] = [new KeyedList(stored, idOf), mapOf(stored)];
 
             expect([list.size, ...keys.map((id) => list.get(id))]).toEqual([
               model.size,
               ...keys.map((id) => model.get(id)),
             ]);
+            if (one.value === 1) expect(list.values()).toEqual([...model.values()]);
           }
           expect(list.values()).toEqual([...model.values()]);
         },

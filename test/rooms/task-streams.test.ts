@@ -6,7 +6,7 @@ import { delay, pass, type RoomNode, settled, useRoomCluster } from "../support/
 const cluster = useRoomCluster();
 
 type State = { words: number[] };
-type Sends = { shout: { text: string } };
+type Sends = { shout: { text: string }; kept: { text: string } };
 type Stream = Task<State, Sends>;
 
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
@@ -21,7 +21,9 @@ async function startNode(stream: (task: Stream) => Promise<unknown>, rooms = {})
     .task("stream", async (task) => {
       if (task.attempt === 1) outcomes.push(await stream(task).then(() => "done", String));
     })
-    .action("start", (room) => room.start("stream"));
+    .action("start", (room) => room.start("stream"))
+    .action("mark", ({ state }, { mark }) => void state.words.push(Number(mark)))
+    .history("kept");
 
   const node = await cluster().start(room, { rooms });
   const start = (topic = "room:1") => settled(node.endpoint.room(topic).call("start"));
@@ -214,4 +216,99 @@ describe("a task on a slow node", () => {
     expect(outcomes).toEqual([expect.stringContaining("store unavailable")]);
     node.storeAccess = "ok";
   });
+});
+
+describe("a task's call of its own room", () => {
+  type Call = (mark: number) => Promise<unknown>;
+
+  it.each<[string, (task: Stream, call: Call) => Promise<unknown>]>([
+    [
+      "an update that is held",
+      async (task, call) => {
+        for (const word of [0, 1, 2]) void say(task, word);
+        await call(3);
+      },
+    ],
+    [
+      "an update that waits for a commit",
+      async (task, call) => {
+        await say(task, 0);
+        void say(task, 1);
+        await delay(5);
+        void say(task, 2);
+        await call(3);
+      },
+    ],
+    [
+      "an earlier call that waits for an update",
+      async (task, call) => {
+        await say(task, 0);
+        const update = say(task, 1);
+        void call(2);
+        await update;
+        await call(3);
+      },
+    ],
+  ])("does not overtake %s", async (_what, stream) => {
+    const { node, start } = await startNode((task) =>
+      stream(task, (mark) => node.endpoint.room(task.topic).call("mark", { mark })),
+    );
+    node.writeFault = (_write, passOn) => delay(20).then(passOn);
+    await start();
+    await pass(500);
+
+    expect(await stateAt(node)).toEqual({ words: [0, 1, 2, 3] });
+  });
+});
+
+describe("updates whose broadcasts fill the outbox", () => {
+  const shoutAll = (task: Stream) =>
+    Promise.all(
+      numbers(600).map((word) =>
+        task.update((room) => {
+          room.state.words.push(word);
+          room.broadcast("kept", { text: "x".repeat(500) });
+        }),
+      ),
+    );
+
+  it("wait for the history", async () => {
+    const { node, outcomes, start } = await startNode(shoutAll);
+    await settled(node.endpoint.room("room:1").call("mark", { mark: -1 }));
+    const release = node.holdAppends();
+    await start();
+    await pass(1_000);
+    expect(outcomes).toEqual([]);
+
+    release();
+    await pass(2_000);
+    expect(outcomes).toEqual(["done"]);
+    expect(await stateAt(node)).toEqual({ words: [-1, ...numbers(600)] });
+  });
+
+  it("fail if the history stays away", async () => {
+    const { node, outcomes, start } = await startNode(shoutAll);
+    await settled(node.endpoint.room("room:1").call("mark", { mark: -1 }));
+    node.holdAppends();
+    await start();
+    await pass(20_000);
+
+    expect(outcomes).toEqual([expect.stringContaining("history not available")]);
+  });
+});
+
+it("rejects the updates behind a failed one as aborted", async () => {
+  let results: PromiseSettledResult<void>[] = [];
+  const { start } = await startNode(async (task) => {
+    const crash = () => task.update(() => JSON.parse("{"));
+    results = await Promise.allSettled([say(task, 0), crash(), say(task, 1)]);
+  });
+  await start();
+  await pass(100);
+
+  expect(results.map((result) => (result.status === "fulfilled" ? "stored" : result.reason.name))).toEqual([
+    "stored",
+    "SimurghError",
+    "AbortError",
+  ]);
 });

@@ -4,6 +4,7 @@ import { describe, expect, it } from "vitest";
 import { toJson } from "../../src/channels/delivery/payload.js";
 import { type ViewOptions, viewToJson } from "../../src/rooms/clients/view-json.js";
 import { deepFreeze } from "../../src/rooms/state/plain-json.js";
+import { collectGarbage } from "../support/collect-garbage.js";
 import { pass, settled, useRoomCluster } from "../support/rooms/room-cluster.js";
 
 const cluster = useRoomCluster();
@@ -339,6 +340,7 @@ describe("a view beside an earlier result", () => {
     ["NaN", { ...part(), list: [Number.NaN, {}] }],
     ["a Date", { ...part(), list: [null, new Date(0)] }],
     ["a Map", { ...part(), list: [null, new Map([[1, 2]])] }],
+    ["an iterator", { ...part(), list: [null, [1].values()] }],
     ["a promise", { ...part(), list: [null, Promise.resolve()] }],
     ["Object.prototype", { ...part(), list: [null, Object.prototype] }],
     ["a hidden toJSON", Object.defineProperty(part(), "toJSON", { value: () => "other" })],
@@ -375,6 +377,30 @@ describe("a view beside an earlier result", () => {
       expect(outcomeOf({ part: part() }, { earlier, weightMax })).toEqual(
         outcomeOf({ part: part() }, { weightMax }),
       );
+  });
+
+  it("keeps no earlier version of a text that it has cut into lines", async () => {
+    const room = channel<object, { name: string }>()
+      .state(() => ({ text: "" }))
+      .join(() => {})
+      .action("add", ({ state }) => {
+        state.text += `${state.text.length} ${"x".repeat(4_000)}\n`;
+      })
+      .view(({ text }, { name }) => ({ name, lines: text.split("\n").map((line) => ({ line })) }));
+    const node = await cluster().start(room);
+    const [ada, bob] = [await node.join("room:1", "Ada"), await node.join("room:1", "Bob")];
+
+    const heapAfter = async (lines: number) => {
+      for (let line = 0; line < lines; line++) await ada.ask("add");
+      // The test's clients keep each state.
+      for (const { events } of [ada, bob]) events.length = 0;
+      collectGarbage();
+      return process.memoryUsage().heapUsed;
+    };
+    const before = await heapAfter(1);
+
+    // All versions together have 7 MB.
+    expect((await heapAfter(60)) - before).toBeLessThan(4_000_000);
   });
 
   it("gives each client its own fields, while they become equal and differ again", async () => {

@@ -262,6 +262,16 @@ describe.skipIf(onWindows("sockets have no descriptor"))("the endpoint's own ser
     await stopped;
   });
 
+  it("stops although it was given a socket that had closed", async () => {
+    const endpoint = createEndpoint({ sockets: { "/socket": socket() }, logger: silentLogger });
+    const { port, takeOver } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
+    const closed = connect(port, "127.0.0.1").destroy();
+    await once(closed, "close");
+
+    takeOver?.(closed);
+    await expect(endpoint.stop()).resolves.toBeUndefined();
+  });
+
   it.each(["fd", "bytesRead", "writeQueueSize", "setNoDelay", "readStart", "getpeername"])(
     "uses plain sockets if its handle lacks %s",
     async (member) => {

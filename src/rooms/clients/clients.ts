@@ -296,7 +296,7 @@ export class Clients implements ViewLosses {
   #send(client: Client, shown: Shown, payloads: StatePayloads): void {
     const { epoch } = payloads.record;
     const { sent, hasGap, blocks } = shown;
-    const state = viewOf(payloads, client, sent?.state);
+    const state = viewOf(payloads, client);
 
     shown.sent = { state, epoch };
     shown.hasGap = false;
@@ -337,7 +337,6 @@ function mayShow(payloads: StatePayloads, { member }: Pick<Client, "member">): b
 function viewOf(
   payloads: StatePayloads,
   { assigns, member }: Pick<Client, "assigns" | "member">,
-  shown?: StateValue,
 ): StateValue {
-  return payloads.views().of(assigns, member === undefined ? undefined : payloads.viewerOf(member), shown);
+  return payloads.views().of(assigns, member === undefined ? undefined : payloads.viewerOf(member));
 }

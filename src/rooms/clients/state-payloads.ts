@@ -17,7 +17,7 @@ import { type CommonContainers, diff } from "../state/diff.js";
 import { isStateObject, keysIn, objectOf, plainOf, type StateValue, valueIn } from "../state/overlay.js";
 import { migratedStateOf } from "../state/state.js";
 import { StateText } from "./state-text.js";
-import { isConstant } from "./view-json.js";
+import { isCommon } from "./view-json.js";
 import { type ViewLosses, Views } from "./views.js";
 
 /** The changes of a commit. They serve the clients that have the state before it, and no view. */
@@ -74,7 +74,7 @@ export class StatePayloads {
       wholes: new Map(),
       lastReturns: new Map(),
       changes: new Map(),
-      commonContainers: { has: isConstant, compared: new Map() },
+      commonContainers: { has: isCommon, compared: new Map() },
     };
     return this.#sharedWork;
   }
@@ -174,12 +174,12 @@ function without(field: string | undefined, state: StateValue): StateValue {
 }
 
 function viewersOf({ members, lastMembers }: RoomRecord): ReadonlyMap<string, Viewer> {
-  return lastMembers === undefined ? viewersAmong(members) : viewersWith(lastMembers);
+  return lastMembers === undefined ? cachedViewers(members) : buildViewers(lastMembers);
 }
 
-const viewersAmong = oncePerList((stayed: readonly RoomMember[]) => viewersWith({ stayed, left: [] }));
+const cachedViewers = oncePerList((stayed: readonly RoomMember[]) => buildViewers({ stayed, left: [] }));
 
-function viewersWith({ stayed, left }: LastMembers): ReadonlyMap<string, Viewer> {
+function buildViewers({ stayed, left }: LastMembers): ReadonlyMap<string, Viewer> {
   const members = Object.freeze(stayed.map(visibleOf));
   return new Map([...left.map(visibleOf), ...members].map((member) => [member.id, { member, members }]));
 }

@@ -15,7 +15,7 @@ import { INHERITED_VALUES } from "../state/inherited-names.js";
 /** A deeper value may contain itself. */
 const DEPTH_MAX = 200;
 
-/** Each level down to this one is compared with the earlier result. So a value is compared a few times at most, however deep it is. */
+/** Each level down to this one is compared with the earlier result, so even a deep value is compared only a few times. */
 const COMPARED_DEPTH_MAX = 3;
 
 /** The weights here count each character once, but JSON can write it as `\u0001`. */
@@ -23,6 +23,9 @@ const ESCAPE_LENGTH = 6;
 
 /** Lists and objects that were found to be plain JSON, and deeply frozen, with their weights. `Object.isFrozen` says neither. */
 const constants = new WeakMap<object, number>();
+
+/** The parts that the views of several clients have in common. */
+const sharedParts = new WeakSet<object>();
 
 /** A view has returned what an object inherits, such as `Object` for `hands.constructor`. */
 class InheritedValue extends TypeError {}
@@ -32,7 +35,7 @@ export interface ViewOptions {
   readonly refusesInherited?: boolean;
   /** See `toSendable`. */
   readonly weightMax?: number;
-  /** An earlier result, even another client's. Its equal parts become those of the new one, so they are neither copied nor diffed. */
+  /** Another client's result. Its equal parts become those of the new one, so they aren't copied, and are diffed only once. */
   readonly earlier?: Json | undefined;
   /** Gets the first value whose content JSON has dropped. */
   readonly onLoss?: ((error: LossyValue) => void) | undefined;
@@ -41,6 +44,11 @@ export interface ViewOptions {
 /** Whether `viewToJson` passes on this value as it is, as it does with the containers of a state. */
 export function isConstant(value: unknown): value is JsonContainer {
   return typeof value === "object" && value !== null && constants.has(value);
+}
+
+/** Whether other clients' views may contain this very container. It never changes. */
+export function isCommon(container: object): boolean {
+  return constants.has(container) || sharedParts.has(container);
 }
 
 /**
@@ -90,13 +98,15 @@ class ViewConversion {
   /** Undefined for values that JSON leaves out. */
   convert(value: unknown, key: string | number, depth: number, earlier: Json | undefined): Json | undefined {
     const weight = weightIfFrozen(value, depth);
-    const mayBeEqual = weight === undefined && depth > 0 && isJsonContainer(earlier);
-    const equalWeight = mayBeEqual ? weightIfEqual(value, earlier) : undefined;
-    this.#weigh(weight ?? equalWeight ?? CONTAINER_WEIGHT);
+    if (weight !== undefined) {
+      this.#weigh(weight);
+      // `weightIfFrozen` has found that it's JSON.
+      return value as Json;
+    }
 
-    // `weightIfFrozen` has found that it's JSON.
-    if (weight !== undefined) return value as Json;
-    if (equalWeight !== undefined) return earlier;
+    if (depth > 0 && isJsonContainer(earlier) && this.#reuses(earlier, value)) return earlier;
+
+    this.#weigh(CONTAINER_WEIGHT);
     if (value === undefined && typeof key === "string") return undefined;
     if (INHERITED_VALUES.has(value)) throw new InheritedValue();
     if (!isPlain(value)) return this.#convertOther(value, key);
@@ -106,6 +116,16 @@ class ViewConversion {
     if (Array.isArray(value))
       return this.#convertList(value, depth + 1, isList(compared) ? compared : undefined);
     return this.#convertObject(value, depth + 1, isObject(compared) ? compared : undefined);
+  }
+
+  /** Whether the earlier part can stand in for the value. */
+  #reuses(earlier: JsonContainer, value: unknown): boolean {
+    const weight = weightIfEqual(value, earlier);
+    if (weight === undefined) return false;
+
+    this.#weigh(weight);
+    sharedParts.add(earlier);
+    return true;
   }
 
   #convertList(list: readonly unknown[], depth: number, earlier: readonly Json[] | undefined): JsonContainer {
@@ -180,7 +200,7 @@ function weightIfEqual(value: unknown, earlier: Json | undefined): number | unde
     return typeof value === "string" ? VALUE_WEIGHT + value.length : VALUE_WEIGHT;
   }
 
-  // The diffs of all clients compare a changed part of the state only once.
+  // A part of the state only counts as equal to itself. Diffs recognize its unchanged containers by their identity.
   const known = constants.get(earlier);
   if (known !== undefined) return value === earlier ? known : undefined;
 
@@ -188,13 +208,11 @@ function weightIfEqual(value: unknown, earlier: Json | undefined): number | unde
   return isPlain(value) && Array.isArray(value) ? weightIfEqualItems(value, earlier) : undefined;
 }
 
-/** Whether JSON writes an object by its keys. It misses some such objects, but is several times faster than `isPlain`. */
+/** Whether it's an object literal that JSON writes by its keys. This is several times faster than `isPlain`. */
 function isLiteral(value: unknown): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== "object" || value === null || value === Object.prototype || Array.isArray(value))
-    return false;
+  if (typeof value !== "object" || value === null || "toJSON" in value || Array.isArray(value)) return false;
 
-  const fields: { readonly constructor?: unknown; readonly toJSON?: unknown } = value;
-  return fields.constructor === Object && fields.toJSON === undefined;
+  return Object.getPrototypeOf(value) === Object.prototype;
 }
 
 function weightIfEqualItems(list: readonly unknown[], earlier: readonly Json[]): number | undefined {
@@ -223,11 +241,17 @@ function weightIfEqualFields(
     if (!Object.prototype.hasOwnProperty.call(object, key)) continue;
 
     const value = object[key];
-    if (value !== undefined && key !== earlierKeys[count++]) return undefined;
+    if (value === undefined) {
+      // JSON leaves it out, but `convert` weighs it.
+      weight += key.length + CONTAINER_WEIGHT;
+      continue;
+    }
 
-    const valueWeight = value === undefined ? CONTAINER_WEIGHT : weightIfEqual(value, earlier[key]);
+    const valueWeight = key === earlierKeys[count] ? weightIfEqual(value, earlier[key]) : undefined;
     if (valueWeight === undefined) return undefined;
+
     weight += key.length + valueWeight;
+    count++;
   }
   return count === earlierKeys.length ? weight : undefined;
 }

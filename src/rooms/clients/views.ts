@@ -40,8 +40,8 @@ export class Views {
     else this.#sight = { kind: view.length >= 2 ? "personal" : "untried", view };
   }
 
-  /** `stored` has the members as the record has them. `shown` is what this client has. Throws what the view throws. */
-  of(assigns: object, stored?: Viewer, shown?: StateValue): StateValue {
+  /** `stored` has the members as the record has them. Throws what the view throws. */
+  of(assigns: object, stored?: Viewer): StateValue {
     if (this.#sight.kind === "common") return this.#sight.result;
 
     const viewer = stored && ownViewerOf(stored, assigns);
@@ -56,8 +56,8 @@ export class Views {
     const hasSuchName = namesOfUser(assigns, viewer?.member).length > 0;
     if (hasSuchName) return this.#runHidingNames(runView);
 
-    // Views mostly differ in a few fields. The first client keeps the other parts from its last state, and passes them on to the next.
-    this.#latest = this.#run(runView, this.#latest ?? (shown && plainOf(shown)));
+    // Views mostly differ in a few fields. Parts of an earlier state's view aren't reused: a slice of a text keeps the whole text alive.
+    this.#latest = this.#run(runView, this.#latest);
     return this.#latest;
   }
 
@@ -131,7 +131,8 @@ export class Views {
 /** The member has the assigns of this connection, and stays the same object as its entry in `members`. */
 function ownViewerOf(stored: Viewer, assigns: object): Viewer {
   const member = withOwnAssigns(stored.member, assigns);
-  if (member === stored.member) return stored;
+  // A copy, because `stored` serves later commits too.
+  if (member === stored.member) return { ...stored };
 
   return {
     member,

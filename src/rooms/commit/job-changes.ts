@@ -87,7 +87,8 @@ export class JobChanges {
       { kind: "task", name: job.name, input: [job.key], needsCopy, lease },
       change,
     );
-    if (reply.status === "ok") return reply;
+    // `UpdateBatcher` waits for a full outbox, and sends no later update meanwhile.
+    if (reply.status === "ok" || reply === failures.historyUnavailable) return reply;
 
     // A task need not await its updates. Those that follow must not continue as if this one had committed.
     const { reason } = Object(reply.response);

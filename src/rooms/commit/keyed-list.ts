@@ -5,7 +5,7 @@ const indexes = new WeakMap<readonly unknown[], ReadonlyMap<string, unknown>>();
 
 type Items<Item> =
   | { readonly kind: "shared"; readonly byId: ReadonlyMap<string, Item>; readonly list: readonly Item[] }
-  | { readonly kind: "edited"; readonly byId: Map<string, Item> };
+  | { readonly kind: "edited"; readonly byId: Map<string, Item>; list?: readonly Item[] | undefined };
 
 /** A list of a record, which a commit edits like a `Map`. Until an item changes, nothing is copied, and the next record gets the same list. */
 export class KeyedList<Item> {
@@ -41,7 +41,13 @@ export class KeyedList<Item> {
   values(): readonly Item[] {
     if (this.#items.kind === "shared") return this.#items.list;
 
-    const list = [...this.#items.byId.values()];
+    this.#items.list ??= [...this.#items.byId.values()];
+    return this.#items.list;
+  }
+
+  /** Like `values`, for the next record, whose commits then needn't index the list again. */
+  toStored(): readonly Item[] {
+    const list = this.values();
     this.#items = share(list, this.#items.byId);
     return list;
   }
@@ -60,9 +66,7 @@ export class KeyedList<Item> {
   }
 
   #edit(): Map<string, Item> {
-    if (this.#items.kind === "edited") return this.#items.byId;
-
-    const byId = new Map(this.#items.byId);
+    const byId = this.#items.kind === "edited" ? this.#items.byId : new Map(this.#items.byId);
     this.#items = { kind: "edited", byId };
     return byId;
   }

@@ -5,6 +5,7 @@ import type {
   UntypedTask,
 } from "../../channels/room-definition.js";
 import type { Reply } from "../../shared/result.js";
+import { settlesWithin } from "../../shared/settles-within.js";
 import { reportCrash, summaryOf } from "../commit/crashes.js";
 import { failures } from "../failures.js";
 import type { TaskEnd, TaskUpdate } from "../operations.js";
@@ -19,6 +20,9 @@ import { UpdateBatcher } from "./update-batcher.js";
 
 /** How long a slow node tries to commit an update. The log must still have the reply if an earlier try has committed. */
 const UPDATE_MS_MAX = DEDUPLICATION_WINDOW_MS / 2;
+
+/** A task's updates must not hold up the calls of its room for longer. */
+const FLUSH_MS_MAX = 1_000;
 
 /** How tasks reach their room. Both operations are committed on this node. */
 interface Requests {
@@ -42,6 +46,7 @@ export class Tasks {
   readonly #attempts = new Map<string, Attempt>();
   readonly #heldStates: HeldStates;
   #isStopping = false;
+  #lastFlush: Promise<unknown> | undefined = undefined;
 
   constructor(topic: string, definition: RoomDefinition, context: RoomContext, requests: Requests) {
     this.#host = { topic, definition, ...requests };
@@ -110,6 +115,20 @@ export class Tasks {
       if (this.#isStopping) attempt.release();
       else void attempt.run();
     }
+  }
+
+  /** Resolves when the updates that wait now have their outcomes, and after earlier flushes. Undefined: nothing waits. */
+  flushUpdates(): Promise<unknown> | undefined {
+    const flushes = [...this.#attempts.values()].flatMap((attempt) => attempt.flush() ?? []);
+    if (flushes.length === 0) return this.#lastFlush;
+
+    const flushed = settlesWithin(this.#context.clock, FLUSH_MS_MAX, Promise.all(flushes));
+    const flush = Promise.all([this.#lastFlush, flushed]);
+    this.#lastFlush = flush;
+    void flush.then(() => {
+      if (this.#lastFlush === flush) this.#lastFlush = undefined;
+    });
+    return flush;
   }
 
   /** Aborts all attempts, and offers their tasks to the other nodes. */
@@ -221,6 +240,10 @@ class Attempt {
     this.#batcher.stopHolding();
   }
 
+  flush(): Promise<unknown> | undefined {
+    return this.#batcher.flush();
+  }
+
   /** Ends the attempt without a failure. The task starts again on its successor, or else on any node. */
   release(why = "the node stops"): void {
     if (this.#isOver) return;
@@ -266,7 +289,7 @@ class Attempt {
 
       const hasTimedOut = reply === failures.unavailable && clock.monotonic() >= timesOutAtMs;
       const isNodeSlow = hasTimedOut && counters.store_errors_total === storeErrors;
-      if (!isNodeSlow || signal.aborted || clock.now() >= operation.deadlineMs) return reply;
+      if (!isNodeSlow || this.#isOver || clock.now() >= operation.deadlineMs) return reply;
     }
   }
 

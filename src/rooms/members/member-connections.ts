@@ -30,7 +30,7 @@ export class MemberConnections {
   readonly #requests = new Map<string, Promise<Reply>>();
   /** Members whose last operation has failed, and may still commit. */
   readonly #unsettled = new Set<string>();
-  /** Those of the newest record. */
+  /** The members of the newest record. */
   #members: readonly RoomMember[] = [];
   /** By member of that record: whether it's connected here. */
   #recorded = new Map<string, boolean>();
@@ -79,7 +79,7 @@ export class MemberConnections {
   follow(record: RoomRecord | undefined): void {
     const members = membersOf(record);
 
-    // With the same members, only a change of this process's channels needs a correction, and that has made its own.
+    // The same members need no check: a channel that enters or is released corrects the record itself.
     if (members !== this.#members) {
       this.#members = members;
       this.#recorded = new Map(members.map((member) => [member.id, isConnectedAt(member, this.#process)]));
