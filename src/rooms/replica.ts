@@ -5,7 +5,6 @@ import type { BareNotice, Notice } from "./cluster/wire.js";
 import { decodeHead } from "./codec.js";
 import { failures } from "./failures.js";
 import { isLastRecord, isSameInstance } from "./instances.js";
-import { heapBytesOfJobs } from "./jobs/job-memory.js";
 import { heapBytesOfMembers } from "./members/members.js";
 import type { RoomRecord } from "./record.js";
 import type { RoomHost } from "./room-host.js";
@@ -91,7 +90,7 @@ export class Replica {
     // The store has answered after the node has stopped.
     if (this.#isClosed) return;
 
-    this.#holdMemory(this.#measure(record) + heapBytesOfMembers(record) + heapBytesOfJobs(record));
+    this.#holdMemory(this.#measure(record) + heapBytesOfMembers(record));
     this.#record = record;
     if (record !== undefined) this.#storeEpoch = record.storeEpoch;
 

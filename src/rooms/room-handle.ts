@@ -34,5 +34,5 @@ async function call(
   }
 
   const ownId = id === undefined ? undefined : `call:${id}/${name}`;
-  return rooms.call(topic, { id: ownId, name, payload, assigns, only });
+  return rooms.call(topic, { id: ownId, name, payload, assigns, only, followsUpdates: true });
 }

@@ -286,13 +286,20 @@ describe("updates whose broadcasts fill the outbox", () => {
     expect(await stateAt(node)).toEqual({ words: [-1, ...numbers(600)] });
   });
 
-  it("fail if the history stays away", async () => {
+  it("fail if the history stays away, after a few tries", async () => {
     const { node, outcomes, start } = await startNode(shoutAll);
     await settled(node.endpoint.room("room:1").call("mark", { mark: -1 }));
     node.holdAppends();
     await start();
-    await pass(20_000);
 
+    let writes = 0;
+    node.writeFault = ({ room }, passOn) => {
+      if (room === "room:1") writes++;
+      return passOn();
+    };
+    await pass(8_500);
+
+    expect(writes).toBeLessThan(15);
     expect(outcomes).toEqual([expect.stringContaining("history not available")]);
   });
 });

@@ -117,6 +117,11 @@ export class Tasks {
     }
   }
 
+  /** Whether a call waits for `flushUpdates`. */
+  get isFlushing(): boolean {
+    return this.#lastFlush !== undefined;
+  }
+
   /** Resolves when the updates that wait now have their outcomes, and after earlier flushes. Undefined: nothing waits. */
   flushUpdates(): Promise<unknown> | undefined {
     const flushes = [...this.#attempts.values()].flatMap((attempt) => attempt.flush() ?? []);
