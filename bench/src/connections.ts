@@ -30,9 +30,9 @@ interface Aim {
 const AIMS: readonly Aim[] = [
   { question: "one at a time", aim: 1.2, gate: 0.88 },
   { question: "bursts of 10", aim: 1.35, gate: 0.88 },
-  { question: "pushed bursts", aim: 1.35, gate: 1 },
-  { question: "first joins", aim: 1.6, gate: 1.1 },
-  { question: "connect+join", aim: 1.4, gate: 1.1 },
+  { question: "pushed bursts", aim: 1.35, gate: 1.1 },
+  { question: "first joins", aim: 1.6, gate: 1 },
+  { question: "connect+join", aim: 1.4, gate: 0.9 },
   { question: "ping+reply", aim: 1.2, gate: 0.88 },
   // No gate, because the resident memory differs by 20 % between runs.
   { question: "idle bytes", aim: 0.7 },

@@ -61,14 +61,14 @@ export const BOARD: Workload = {
 export const BOARD_BY_ID: Workload = {
   ...BOARD,
   name: "board-by-id",
-  title: "that board by id",
+  title: "the same board by id",
   kind: "object",
 };
 
 const BOARD_WITH_VIEW: Workload = {
   ...BOARD,
   name: "board-with-view",
-  title: "that board by id, with a view",
+  title: "the same board by id, with a view",
   kind: "viewed",
 };
 
