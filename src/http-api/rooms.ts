@@ -27,7 +27,15 @@ export async function callAction(call: Call): Promise<HttpAnswer> {
   if (!call.caller.allowsEvent(action, topic)) throw forbidden(`the action ${action}`);
 
   const id = idOf(call, action);
-  const reply = await rooms.call(topic, { id, name: action, payload, assigns, only, finalTask });
+  const reply = await rooms.call(topic, {
+    id,
+    name: action,
+    payload,
+    assigns,
+    only,
+    finalTask,
+    followsUpdates: true,
+  });
 
   if (reply === failures.unknownAction) {
     throw new ApiFailure(404, "no_action", `the room has no action ${JSON.stringify(action)}`);

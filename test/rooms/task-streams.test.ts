@@ -286,6 +286,24 @@ describe("updates whose broadcasts fill the outbox", () => {
     expect(await stateAt(node)).toEqual({ words: [-1, ...numbers(600)] });
   });
 
+  it("let the node stop at once, and a call that waits behind them still gets its reply", async () => {
+    const { node, outcomes, start } = await startNode(shoutAll);
+    const room = node.endpoint.room("room:1");
+    await settled(room.call("mark", { mark: -1 }));
+    const release = node.holdAppends();
+    await start();
+    await pass(1_000);
+
+    const called = room.call("mark", { mark: -2 });
+    const stopped = node.endpoint.stop();
+    await pass(10);
+    expect(outcomes).toEqual([expect.stringContaining("AbortError")]);
+
+    release();
+    expect(await settled(called)).toMatchObject({ status: "ok" });
+    await settled(stopped);
+  });
+
   it("fail if the history stays away, after a few tries", async () => {
     const { node, outcomes, start } = await startNode(shoutAll);
     await settled(node.endpoint.room("room:1").call("mark", { mark: -1 }));
@@ -299,7 +317,7 @@ describe("updates whose broadcasts fill the outbox", () => {
     };
     await pass(8_500);
 
-    expect(writes).toBeLessThan(15);
+    expect(writes).toBeLessThan(30);
     expect(outcomes).toEqual([expect.stringContaining("history not available")]);
   });
 });

@@ -127,7 +127,8 @@ export class Tasks {
     const flushes = [...this.#attempts.values()].flatMap((attempt) => attempt.flush() ?? []);
     if (flushes.length === 0) return this.#lastFlush;
 
-    const flushed = settlesWithin(this.#context.clock, FLUSH_MS_MAX, Promise.all(flushes));
+    const { clock, options } = this.#context;
+    const flushed = settlesWithin(clock, Math.min(FLUSH_MS_MAX, options.timeoutMs / 2), Promise.all(flushes));
     const flush = Promise.all([this.#lastFlush, flushed]);
     this.#lastFlush = flush;
     void flush.then(() => {
