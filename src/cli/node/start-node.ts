@@ -9,6 +9,7 @@ import type { RequestWait } from "../../endpoint/app-host.js";
 import type { Logger } from "../../shared/logger.js";
 import { readAcceptedSecrets, readSecret } from "../../system/cluster-id.js";
 import { makeUpKey } from "../../system/made-up-key.js";
+import type { TakeOverHandle } from "../../system/tcp-handles.js";
 import { forward } from "../../transports/forward.js";
 import { brokerUrl, describeEngine, loadEngine } from "../engine.js";
 import { readApiKeys, variables } from "../fleet/messages.js";
@@ -113,7 +114,8 @@ export async function startNode(
   await Promise.race([started, nextTurn()]);
 
   const { port, healthPort } = listening;
-  const takeOverHandle = listening.takeOver?.withHandle;
+  // It's a property of the function, so an application that replaces `takeOver` gets its clients itself.
+  const takeOverHandle: TakeOverHandle | undefined = Object(listening.takeOver).withHandle;
   const facts = {
     extraStopMs: extraStopMsOf(endpoint),
     signals: endpoint.signals,
