@@ -54,13 +54,15 @@ it.each([
     ...process.env,
     SIMURGH_STORE_FOLDER: join(folder, "store"),
     BIN: folder,
-    APP: "examples/chat/dist/server.js",
+    APP: join(root, "examples/chat/dist/server.js"),
     DEV_PORT: String(port),
   };
+  // In the repository, npm would first read its whole tree of packages, which is slow on a busy machine.
+  mkdirSync(join(folder, "node_modules"));
   const npm = spawn("npm", ["exec", "--call", script], {
-    cwd: root,
+    cwd: folder,
     env,
-    stdio: ["pipe", "ignore", "ignore"],
+    stdio: ["pipe", "ignore", "inherit"],
   });
   await until(() => ask(port, "/health"), "the server listens", 30_000);
 

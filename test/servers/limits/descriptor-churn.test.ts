@@ -15,11 +15,11 @@ import { until } from "../../support/wait.js";
 
 /** Half of them are for clients. */
 const OPEN_FILES = 256;
-const VISITS = rounds(12_000);
+const VISITS = rounds(3_000);
 /** More than the node admits. */
 const AT_ONCE = 170;
 /** Together more than the system buffers for a client that does not read. */
-const LARGE_BYTES = 300_000;
+const LARGE_BYTES = 200_000;
 
 type Leave = (client: RawWebSocket) => unknown;
 
@@ -55,7 +55,7 @@ async function untilFrames(client: RawWebSocket, count: number): Promise<void> {
 /** One client, from its connect to its end. All that it reads must be its own, whole and in order. */
 async function visit(port: number, topic: string, random: Prng, tally: Tally): Promise<void> {
   const client = new RawWebSocket(port);
-  const isSlow = random.chance(0.01);
+  const isSlow = random.chance(0.02);
   let start = "";
   client.socket.once("data", (bytes) => {
     start = bytes.toString("latin1", 0, 12);

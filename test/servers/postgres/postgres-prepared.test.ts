@@ -10,7 +10,7 @@ import { openRooms, writeAfter } from "../../support/stores/room-stores.js";
 
 const pgbouncer = requireServer("pgbouncer");
 
-/** Whether a statement with values is prepared while it runs. */
+/** Whether a frequent statement is prepared while it runs. */
 async function prepares(url: string): Promise<boolean> {
   const dropped = new AbortController();
   onTestFinished(() => dropped.abort());
@@ -20,7 +20,7 @@ async function prepares(url: string): Promise<boolean> {
     dropped: dropped.signal,
     onDead() {},
   });
-  return (await pool.query("select $1::int from pg_prepared_statements", [1])).length > 0;
+  return (await pool.call("select $1::int from pg_prepared_statements", ["1"])).length > 0;
 }
 
 async function openStore() {
