@@ -22,7 +22,7 @@ async function startNode(stream: (task: Stream) => Promise<unknown>, rooms = {})
       if (task.attempt === 1) outcomes.push(await stream(task).then(() => "done", String));
     })
     .action("start", (room) => room.start("stream"))
-    .action("mark", ({ state }, { mark }) => void state.words.push(Number(mark)))
+    .action("mark", ({ state }, payload) => void state.words.push(Object(payload).mark))
     .history("kept");
 
   const node = await cluster().start(room, { rooms });

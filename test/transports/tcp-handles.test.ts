@@ -204,7 +204,7 @@ describe.skipIf(onWindows("sockets have no descriptor"))("the endpoint's own ser
     const ofHandle = vi.spyOn(ClientSocket, "ofHandle");
     onTestFinished(() => ofHandle.mockRestore());
 
-    const room = channel()
+    const room = channel<{ shout: object }>()
       .join(() => {})
       .on("shout", (ch, payload) => ch.broadcast("shout", { payload }));
     const users = socket({ connect: async ({ info }) => ({ address: info.peer.address }) });
