@@ -58,6 +58,8 @@ export interface ChannelAttachment {
 
   /** Whether a broadcast goes to `intercept`, and not straight to the client. MUST be the same for all channels of a route. */
   intercepts?(broadcast: Broadcast): boolean;
+  /** The call of `intercept` follows, on a busy node in a later turn. */
+  willIntercept?(broadcast: Broadcast): void;
   intercept?(channel: AttachedChannel, broadcast: Broadcast): void;
 
   /** The client has new permissions, which still allow the topic. */

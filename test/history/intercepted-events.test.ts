@@ -81,3 +81,35 @@ describe.each(Object.entries(kinds))("%s", (_name, { intercept, isBinary = false
     expect(heard).toEqual([...expected(1), "end"]);
   });
 });
+
+it("a busy node doesn't repeat the intercepted events that wait for a later turn when a handle asks for the history", async () => {
+  const blocker = new Int32Array(new SharedArrayBuffer(4));
+  const slow = channel<Events>()
+    .history("said", "plain")
+    .join()
+    .intercept("said", (ch, said) => {
+      // Longer than the node intercepts in one turn.
+      Atomics.wait(blocker, 0, 0, 12);
+      ch.push("said", said);
+    });
+  const app = socket().channel("chat:*", slow);
+  const { endpoint, port } = await start({ sockets: { "/socket": app } });
+  const { client } = tappedClient<typeof app>(port);
+  const handles = [client.channel("chat:1"), client.channel("chat:1")] as const;
+  const lists = handles.map((handle) => {
+    const heard: unknown[] = [];
+    handle.on("said", (said) => heard.push(Object(said).n));
+    handle.on("plain", () => heard.push("end"));
+    return heard;
+  });
+  const numbers = Array.from({ length: 12 }, (_, n) => n);
+
+  await handles[0].join();
+  await Promise.all(numbers.map((n) => endpoint.broadcast("chat:1", "said", { n })));
+  await handles[1].join({ since: "-50" });
+  await until(() => lists.every((heard) => heard.includes(11)), "both have the last event");
+  await endpoint.broadcast("chat:1", "plain", {});
+  await until(() => lists.every((heard) => heard.includes("end")), "the last message arrives");
+
+  for (const heard of lists) expect(heard).toEqual([...numbers, "end"]);
+});
