@@ -259,6 +259,32 @@ describe("a task's call of its own room", () => {
 
     expect(await stateAt(node)).toEqual({ words: [0, 1, 2, 3] });
   });
+
+  it.each([
+    [1_200, "ok", [0, 1, 2, 3]],
+    [2_500, "error", [0, 1, 2]],
+  ])("waits for them or is refused, if a write takes %i ms", async (writeMs, status, words) => {
+    const replies: unknown[] = [];
+    const { node, start } = await startNode(async (task) => {
+      node.writeFault = (_write, passOn) => delay(writeMs).then(passOn);
+      void say(task, 0);
+      await delay(5);
+      for (const word of [1, 2]) void say(task, word);
+      replies.push(
+        await node.endpoint
+          .room(task.topic)
+          .call("mark", { mark: 3 })
+          .then(
+            (reply) => reply.status,
+            () => "error",
+          ),
+      );
+    });
+    await start();
+    await pass(12_000);
+
+    expect([replies, await stateAt(node)]).toEqual([[status], { words }]);
+  });
 });
 
 describe("updates whose broadcasts fill the outbox", () => {

@@ -21,9 +21,6 @@ import { UpdateBatcher } from "./update-batcher.js";
 /** How long a slow node tries to commit an update. The log must still have the reply if an earlier try has committed. */
 const UPDATE_MS_MAX = DEDUPLICATION_WINDOW_MS / 2;
 
-/** A task's updates must not hold up the calls of its room for longer. */
-const FLUSH_MS_MAX = 1_000;
-
 /** How tasks reach their room. Both operations are committed on this node. */
 interface Requests {
   update(operation: TaskUpdate): Promise<Reply>;
@@ -46,7 +43,7 @@ export class Tasks {
   readonly #attempts = new Map<string, Attempt>();
   readonly #heldStates: HeldStates;
   #isStopping = false;
-  #lastFlush: Promise<unknown> | undefined = undefined;
+  #lastFlush: Promise<boolean> | undefined = undefined;
 
   constructor(topic: string, definition: RoomDefinition, context: RoomContext, requests: Requests) {
     this.#host = { topic, definition, ...requests };
@@ -122,14 +119,16 @@ export class Tasks {
     return this.#lastFlush !== undefined;
   }
 
-  /** Resolves when the updates that wait now have their outcomes, and after earlier flushes. Undefined: nothing waits. */
-  flushUpdates(): Promise<unknown> | undefined {
+  /**
+   * Resolves with whether the updates that wait now have had their outcomes in time, and after earlier flushes. Undefined: nothing waits.
+   */
+  flushUpdates(): Promise<boolean> | undefined {
     const flushes = [...this.#attempts.values()].flatMap((attempt) => attempt.flush() ?? []);
     if (flushes.length === 0) return this.#lastFlush;
 
     const { clock, options } = this.#context;
-    const flushed = settlesWithin(clock, Math.min(FLUSH_MS_MAX, options.timeoutMs / 2), Promise.all(flushes));
-    const flush = Promise.all([this.#lastFlush, flushed]);
+    const flushed = settlesWithin(clock, options.timeoutMs / 2, Promise.all(flushes));
+    const flush = Promise.resolve(this.#lastFlush).then(() => flushed);
     this.#lastFlush = flush;
     void flush.then(() => {
       if (this.#lastFlush === flush) this.#lastFlush = undefined;
