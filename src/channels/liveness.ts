@@ -8,10 +8,7 @@ const CHECKS = 4;
 const PERIOD_MS_MAX = 10_000;
 /** The length of a slice. Connections are checked in slices, so that pings are not sent all at once. */
 const SLICE_MS = 1_000;
-/**
- * How long a client may send nothing before it is pinged, or read nothing before it is closed. Half of the timeout applies if that
- * is less. phoenix.js sends heartbeats more often.
- */
+/** How long a client may read nothing before it is closed. Half of the timeout applies if that is less. */
 const PATIENCE_MS = 30_000;
 
 export type LivenessSettings = Readonly<Pick<typeof webSocketDefaults, "timeoutMs" | "pings">>;
@@ -96,7 +93,8 @@ export class Liveness {
     const silentMs = nowMs - this.#receivedAtMs;
     if (silentMs >= timeoutMs) return "idle";
 
-    if (pings && silentMs >= patienceMs) writer.ping();
+    // After one to two periods of silence. Proxies often close a connection after 30 s, just before the heartbeat of phoenix.js.
+    if (pings && silentMs > 0) writer.ping();
     if (pings) writer.measureLag();
     return undefined;
   }

@@ -125,20 +125,39 @@ describe("an incomplete message", () => {
 });
 
 describe("a client that sends nothing", () => {
-  it("is pinged after half of the timeout, and stays connected if it answers", async () => {
+  it("is pinged, and stays connected if it answers", async () => {
     const node = await startNode(routes, { websocket: { timeoutMs: 60_000 } });
     const [listener, active, silent] = [await joined(node), await joined(node), await joined(node)];
     let answered = 0;
     for (let second = 1; second <= 300; second++) {
       await node.clock.advance(1_000, turn);
-      if (second % 30 === 0) active.sink.bytesReceived += 10;
+      if (second % 9 === 0) active.sink.bytesReceived += 10;
       if (listener.sink.pings > answered) listener.sink.bytesReceived += 6;
       answered = listener.sink.pings;
     }
     expect(closings([listener, active, silent])).toEqual([undefined, undefined, 1002]);
     expect(answered).toBeGreaterThanOrEqual(7);
-    expect(active.sink.pings, "its heartbeats are enough").toBe(0);
+    expect(active.sink.pings, "its messages are enough").toBe(0);
   });
+
+  it.each([0, 1, 4, 9, 10, 11])(
+    "keeps a proxy with a 30 s timeout from closing it, if its first heartbeat is after %i s",
+    async (offset) => {
+      const node = await startNode(routes, { websocket: { timeoutMs: 60_000 } });
+      const { sink } = await joined(node);
+      let [answered, quietS, longestS] = [0, 0, 0];
+
+      for (let second = 1; second <= 130; second++) {
+        await node.clock.advance(1_000, turn);
+        longestS = Math.max(longestS, ++quietS);
+        if (second % 30 !== offset && sink.pings === answered) continue;
+
+        sink.bytesReceived += 6;
+        [answered, quietS] = [sink.pings, 0];
+      }
+      expect(longestS).toBeLessThanOrEqual(21);
+    },
+  );
 
   it("is closed if pings are off", async () => {
     const node = await startNode(routes, { websocket: { timeoutMs: 60_000, pings: false } });
