@@ -1,5 +1,5 @@
 import type { ChannelError } from "./errors.js";
-import { type GivenParams, Handle } from "./handle.js";
+import { type GivenParams, Handle, type Resumes } from "./handle.js";
 import type { AnyChannelOptions, PushOptions, RoomPushOptions } from "./options.js";
 import type { Socket } from "./socket.js";
 import type { Lease } from "./subscriber.js";
@@ -114,7 +114,8 @@ export function createChannel(socket: Socket, topic: string, options?: AnyChanne
     /** For `otherPresences`. */
     isNewcomer: () => handle.isNewcomer,
     /** `keepsParams`, for components: these params apply only if no other handle has joined the topic with params. */
-    join: (params?: GivenParams, keepsParams = false) => handle.join(params, keepsParams),
+    join: (params?: GivenParams, keepsParams = false, resumes?: Resumes) =>
+      handle.join(params, keepsParams, resumes),
     rejoin: (params?: GivenParams) => handle.rejoin(params),
     leave: () => handle.leave(),
     /** For components, before their `join`. */

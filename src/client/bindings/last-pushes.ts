@@ -16,7 +16,7 @@ export function noteMove(topic: Topic): void {
 
 /** Keeps the topic joined until these pushes have settled, even without a subscriber. */
 export function stayFor(socket: Socket, topic: Topic, pushes: readonly Push[]): void {
-  if (pushes.length === 0 || socket.isPaused) return;
+  if (pushes.length === 0) return;
 
   const stay = () => unchanged(topic.params, socket.user.discards);
   topic.stays.add(stay);

@@ -12,12 +12,17 @@ export function pause(socket: Socket): void {
     if (pauseWaits.get(socket) !== waits) return;
     socket.isPaused = true;
 
-    for (const topic of socket.allTopics()) if (topic.subscribers.size === 0) topic.leave();
+    leaveUnusedTopics(socket);
     socket.detach();
     socket.setStatus("connecting");
   }
   if (waits.length === 0) stop();
   else void Promise.all(waits).then(stop);
+}
+
+/** Rejects the pushes that have kept them joined. */
+export function leaveUnusedTopics(socket: Socket): void {
+  for (const topic of socket.allTopics()) if (topic.subscribers.size === 0) topic.leave();
 }
 
 export function resume(socket: Socket): void {

@@ -1,0 +1,260 @@
+/** `<Activity>` ends the effects of a component that it hides, keeps its state, and runs the effects again when it is shown. */
+
+import {
+  Activity,
+  createElement,
+  type ReactNode,
+  StrictMode,
+  useEffect,
+  useLayoutEffect,
+  useState,
+} from "react";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { WebSocket } from "ws";
+import { z } from "zod";
+import { type Client, connect, otherPresences, setPresence } from "../../src/client.js";
+import { channel, memoryStore, presence, socket } from "../../src/index.js";
+import * as hooks from "../../src/react.js";
+import { openReactPage } from "../support/browser/react-page.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { until } from "../support/wait.js";
+
+const start = useEndpoints();
+const people = presence();
+
+const app = socket({
+  connect: ({ params }) => ({ user: params.user ?? "" }),
+  id: ({ assigns }) => `user:${assigns.user}`,
+})
+  .channel(
+    "chat",
+    channel<{ said: { n: number } }>()
+      .history("said")
+      .join(z.object({ team: z.string().optional() }), (ch, { team }) => {
+        ch.afterJoin(() => {
+          people.track(ch, ch.assigns.user, {});
+          people.pushState(ch);
+        });
+        return { team };
+      })
+      .presence(z.object({ x: z.number() }))
+      .on("ping", () => "pong"),
+  )
+  .channel(
+    "counter",
+    channel()
+      .state(() => ({ count: 0 }))
+      .join()
+      .action("add", ({ state }) => ++state.count)
+      .action("end", (room) => room.end()),
+  );
+type App = typeof app;
+type Props = { client: Client<App>; team?: string };
+
+const outcomeOf = (call: Promise<unknown>) => call.catch((error) => error.reason ?? error.message);
+
+/** With `ownsClient`, the hidden part also has `useClient`. */
+async function openPage(Page: (props: Props) => ReactNode, { ownsClient = false, isStrict = false } = {}) {
+  const { port, endpoint } = await start({
+    sockets: { "/socket": app },
+    presence: people,
+    store: memoryStore(),
+  });
+  const url = `ws://127.0.0.1:${port}/socket`;
+  const session = { user: "ada" };
+  const options = { transport: WebSocket, params: () => ({ ...session }) };
+  const client = connect<App>(url, options);
+  const page = await openReactPage();
+  onTestFinished(async () => {
+    await page.close();
+    client.disconnect();
+  });
+
+  const Owner = (props: Props) =>
+    createElement(Page, { ...props, client: hooks.useClient<App>(url, options) });
+  const render = (mode: "visible" | "hidden", props = {}) => {
+    const children = createElement(ownsClient ? Owner : Page, { client, ...props });
+    const activity = createElement(Activity, { mode, children });
+    return page.render(isStrict ? createElement(StrictMode, null, activity) : activity);
+  };
+  await render("visible");
+  await until(() => endpoint.stats().channels === 1, "the topic is joined");
+
+  return {
+    page,
+    client,
+    endpoint,
+    session,
+    url,
+    say: (n: number) => endpoint.broadcast("chat", "said", { n }),
+    shows: (text: string) => expect.poll(() => page.text, { timeout: 3_000, interval: 5 }).toBe(text),
+    show: (props = {}) => render("visible", props),
+    renderHidden: () => render("hidden"),
+    async hide() {
+      await render("hidden");
+      await until(() => endpoint.stats().channels === 0, "the topic is left");
+    },
+  };
+}
+
+describe.each([
+  ["a page", {}],
+  ["a page under StrictMode", { isStrict: true }],
+  ["a page with its own client", { ownsClient: true }],
+])("%s that is shown again", (_name, setup) => {
+  describe.each([
+    ["an effect", useEffect],
+    ["a layout effect", useLayoutEffect],
+  ])("in %s of a child", (_effect, useThisEffect) => {
+    it.each([
+      ["push", "pong"],
+      ["rejoin", {}],
+    ])("can %s", async (method, reply) => {
+      const calls: Promise<unknown>[] = [];
+      function Child({ call }: { call: () => Promise<unknown> }) {
+        useThisEffect(() => void calls.push(outcomeOf(call())), []);
+        return null;
+      }
+      const { hide, show } = await openPage(({ client }) => {
+        const chat = hooks.useChannel(client, "chat");
+        return createElement(Child, { call: () => (method === "push" ? chat.push("ping") : chat.rejoin()) });
+      }, setup);
+      await Promise.all(calls.splice(0));
+
+      await hide();
+      await show();
+      expect(calls.length).toBeGreaterThan(0);
+      for (const call of calls) expect(await call).toEqual(reply);
+    });
+  });
+
+  it.each(["at once", "after it has left"])("has each event once, if it is shown %s", async (when) => {
+    const heard: number[] = [];
+    const lengths: number[] = [];
+    const { say, shows, hide, renderHidden, show } = await openPage(({ client }) => {
+      const chat = hooks.useChannel(client, "chat", { since: "-50" });
+      hooks.useEvent(chat, "said", ({ n }) => heard.push(n));
+      const list = hooks.useEventList(chat, "said");
+      lengths.push(list.length);
+      return list.map(({ n }) => n).join();
+    }, setup);
+    await say(1);
+    await shows("1");
+
+    await (when === "at once" ? renderHidden() : hide());
+    await say(2);
+    await show();
+    await say(3);
+
+    await shows("1,2,3");
+    expect(heard).toEqual([1, 2, 3]);
+    expect(lengths, "the list never shrinks").toEqual(lengths.toSorted());
+  });
+
+  it("keeps the children that need a state, and catches up", async () => {
+    let mounts = 0;
+    function Editor() {
+      return `draft ${useState(() => ++mounts)[0] > 2 ? "lost" : "kept"}`;
+    }
+    const { endpoint, shows, hide, renderHidden, show } = await openPage(({ client }) => {
+      const { binding, state } = hooks.useChannel(client, "counter");
+      const count = hooks.useSelect(binding, ({ count }) => count);
+      const pending = hooks.usePendingCount(hooks.useChannel(client, "counter"));
+      return state ? [`${count} ${pending} `, createElement(Editor, { key: 1 })] : "loading";
+    }, setup);
+    await shows("0 0 draft kept");
+    mounts = 2;
+
+    await hide();
+    await renderHidden();
+    await endpoint.room("counter").call("add");
+    await show();
+    await shows("1 0 draft kept");
+  });
+
+  it("is present again, and sees the others", async () => {
+    const { url, shows, hide, show } = await openPage(({ client }) => {
+      const chat = hooks.useChannel(client, "chat");
+      const setPresence = hooks.useSetPresence(chat);
+      useEffect(() => setPresence({ x: 1 }), [setPresence]);
+      const names = hooks.usePresence(chat).map(({ key }) => key);
+      return `${hooks.useConnectionStatus(client)} ${names.toSorted()} ${hooks.useOthers(chat).map(({ meta }) => meta.x)}`;
+    }, setup);
+    await shows("open ada ");
+    await hide();
+
+    const other = connect<App>(url, { transport: WebSocket, params: { user: "bob" } });
+    onTestFinished(() => other.disconnect());
+    const chat = other.channel("chat");
+    const others = otherPresences(chat);
+    setPresence(chat, { x: 2 });
+    await chat.join();
+
+    await show();
+    await shows("open ada,bob 2");
+    await until(() => others.entries[0]?.meta.x === 1, "the other page has the cursor");
+  });
+});
+
+describe("a hidden component", () => {
+  it("can push, misses no event because of that, and can't push after its unmount", async () => {
+    const heard: number[] = [];
+    let push = (): Promise<unknown> => Promise.reject(new Error("not rendered"));
+    const { page, endpoint, say, hide, show } = await openPage(({ client }) => {
+      const chat = hooks.useChannel(client, "chat", { since: "" });
+      hooks.useEvent(chat, "said", ({ n }) => heard.push(n));
+      push = () => outcomeOf(chat.push("ping"));
+      return null;
+    });
+    await say(1);
+    await until(() => heard.length === 1, "the first event");
+
+    await hide();
+    await say(2);
+    expect(await push()).toBe("pong");
+    await until(() => endpoint.stats().channels === 0, "the topic is left again");
+    await show();
+    await until(() => heard.length === 2, "the missed event");
+    expect(heard).toEqual([1, 2]);
+
+    await hide();
+    await page.render(undefined);
+    expect(await push()).toBe("join chat first");
+  });
+
+  it.each(["the user has", "its params have"])("starts its list over if %s changed", async (change) => {
+    const { client, session, say, shows, hide, show } = await openPage(({ client, team = "a" }) => {
+      const chat = hooks.useChannel(client, "chat", { team, since: "" });
+      return `${chat.reply?.team} ${hooks.useEventList(chat, "said").map(({ n }) => n)}`;
+    });
+    await shows("a ");
+    await say(1);
+    await shows("a 1");
+    await hide();
+
+    const team = change === "the user has" ? "a" : "b";
+    if (change === "the user has") {
+      session.user = "bob";
+      await client.renewToken();
+    }
+    await show({ team });
+    await shows(`${team} `);
+  });
+
+  it("joins the next room if its own has ended, without the pushes for the one before", async () => {
+    let add = (): Promise<unknown> => Promise.reject(new Error("not rendered"));
+    const { endpoint, shows, hide, show } = await openPage(({ client }) => {
+      const counter = hooks.useChannel(client, "counter");
+      add = () => outcomeOf(counter.push("add"));
+      return `${counter.status} ${counter.state?.count}`;
+    });
+    await add();
+    await hide();
+    await endpoint.room("counter").call("end");
+
+    expect(await add()).toBe("room ended");
+    await show();
+    await shows("joined 0");
+    expect(await add()).toBe(1);
+  });
+});
