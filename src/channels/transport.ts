@@ -44,6 +44,8 @@ export interface Sink {
   resume(): void;
   /** True if `pause` holds the client back, however much it sends. Only then do large frames wait while the node is busy. */
   readonly hasBackpressure?: boolean;
+  /** True if the client cannot read binary frames, which are then left out. */
+  readonly dropsBinary?: boolean;
 }
 
 /** The side that closed a connection first. A lost connection counts for the client. */

@@ -1,3 +1,4 @@
+import { numberLine, POLL_ACCEPT, type PolledMessage } from "../channels/protocol/long-poll.js";
 import { REFUSED_CODE } from "../channels/protocol/refused-connect.js";
 import { toBytes, toCharacters } from "./text.js";
 import { after } from "./timer.js";
@@ -7,7 +8,7 @@ import type { SocketLike } from "./transport.js";
 const linesMax = 20;
 /** Maximum characters in a request with several messages. A character has up to three bytes, and nginx accepts 1 MB by default. */
 const bodyLengthMax = 300_000;
-/** Maximum characters of a request that outlives its page. Browsers allow 64 KiB for all such requests together. */
+/** Maximum characters of a request that outlives its page. Browsers allow 64 KiB for all such requests of a page together. */
 const keepaliveLengthMax = 8_000;
 /** Milliseconds that the last requests of a session may take. */
 const closingMs = 3_000;
@@ -18,7 +19,9 @@ const statuses = { ok: 200, noMessages: 204, newSession: 410 };
 interface PollAnswer {
   readonly status: number;
   readonly token?: string;
-  readonly messages?: readonly string[];
+  readonly messages?: readonly PolledMessage[];
+  /** Whether the session understands numbered lines. */
+  readonly numbered?: boolean;
   /** The reason of a refused connection. */
   readonly refused?: string;
 }
@@ -30,7 +33,7 @@ export class LongPoll implements SocketLike {
   onerror: SocketLike["onerror"] = null;
   onclose: SocketLike["onclose"] = null;
   readonly #url: string;
-  readonly #headers: Record<string, string> = { "content-type": "application/x-ndjson" };
+  readonly #headers: Record<string, string> = { "content-type": "application/x-ndjson", accept: POLL_ACCEPT };
   readonly #polls = new AbortController();
   readonly #posts = new AbortController();
   readonly #unsent: string[] = [];
@@ -40,6 +43,8 @@ export class LongPoll implements SocketLike {
   #posted = Promise.resolve();
   /** The characters of the latest post, until it has succeeded. */
   #postedLength = 0;
+  /** The number of the next line. Undefined if the server is one that takes none. */
+  #number: number | undefined;
 
   constructor(url: string, token: string) {
     this.#url = url.replace(/^ws/, "http").replace("/websocket?", "/longpoll?");
@@ -81,7 +86,7 @@ export class LongPoll implements SocketLike {
 
     const deadline = new AbortController();
     const cancel = after(closingMs, () => deadline.abort());
-    return this.#request(deadline.signal, messages.join("\n"))
+    return this.#post(deadline.signal, messages)
       .then((answer) => answer.status < 500)
       .catch(() => false)
       .finally(cancel);
@@ -94,23 +99,23 @@ export class LongPoll implements SocketLike {
 
     expectStatus(first, statuses.newSession);
     this.#session = first.token ?? "";
+    if (first.numbered) this.#number = 1;
     this.onopen?.();
 
     while (!signal.aborted) {
       const answer = await this.#request(signal);
       expectStatus(answer, statuses.ok, statuses.noMessages);
       this.#session = answer.token ?? this.#session;
-      for (const data of answer.messages ?? []) this.onmessage?.({ data });
+      for (const message of answer.messages ?? []) this.onmessage?.({ data: dataOf(message) });
     }
   }
 
   async #postUnsent(): Promise<void> {
-    const body = this.#unsent.splice(0, countFitting(this.#unsent)).join("\n");
-    if (!body) return;
-    this.#postedLength = body.length;
+    const lines = this.#unsent.splice(0, countFitting(this.#unsent));
+    if (lines.length === 0) return;
 
     try {
-      expectStatus(await this.#request(this.#posts.signal, body), statuses.ok);
+      expectStatus(await this.#post(this.#posts.signal, lines), statuses.ok);
       this.#postedLength = 0;
     } catch (cause) {
       // Chromium aborts this request like the poll, although it still delivers it. In that turn, `postAtOnce` can save what waits.
@@ -122,9 +127,26 @@ export class LongPoll implements SocketLike {
     }
   }
 
-  async #request(signal: AbortSignal, body?: string): Promise<PollAnswer> {
+  /**
+   * A small request outlives the page, in case the user is about to leave. It fails if other scripts have used up the page's allowance, and
+   * browsers don't tell that from a lost answer. So it is repeated as an ordinary request, with numbers that keep it from running twice.
+   */
+  #post(signal: AbortSignal, lines: readonly string[]): Promise<PollAnswer> {
+    const body = lines.join("\n");
+    const keepalive = body.length <= keepaliveLengthMax;
+    // The session would take the lines that these overtake for repeats.
+    const first = keepalive && this.#postedLength === 0 && this.#number;
+    this.#postedLength = body.length;
+    if (!first) return this.#request(signal, body, keepalive);
+
+    this.#number = first + lines.length;
+    const numbered = lines.map((line, index) => numberLine(line, first + index)).join("\n");
+    return this.#request(signal, numbered, true).catch(() => this.#request(signal, numbered));
+  }
+
+  async #request(signal: AbortSignal, body?: string, keepalive = false): Promise<PollAnswer> {
     const url = this.#session ? `${this.#url}&token=${encodeURIComponent(this.#session)}` : this.#url;
-    const post = body && { method: "POST", body, keepalive: body.length <= keepaliveLengthMax };
+    const post = body && { method: "POST", body, keepalive };
     const response = await fetch(url, { headers: this.#headers, signal, ...post });
     // The error page of a proxy is not JSON.
     const answer = await response.json().catch((cause) => {
@@ -139,6 +161,11 @@ export class LongPoll implements SocketLike {
     this.close();
     this.onclose?.({ code, reason: String(cause) });
   }
+}
+
+function dataOf(message: PolledMessage): string | ArrayBuffer {
+  if (typeof message === "string") return message;
+  return Uint8Array.from(atob(message.binary), (character) => character.charCodeAt(0)).buffer;
 }
 
 /** How many of the lines go into the next request. The first one always does. */

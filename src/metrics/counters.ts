@@ -38,8 +38,8 @@ export class Counters {
   channel_crashes_total = 0;
   protocol_faults_total = 0;
   /**
-   * Binary messages that the client cannot receive: with protocol version 1, over long poll, or as bytes of a Supabase
-   * user.
+   * Binary messages that the client cannot receive: with protocol version 1, over long poll without `binary`, or as bytes of a
+   * Supabase user.
    */
   undeliverable_total = 0;
   /** Connections closed because the client was silent for `timeoutMs`. */

@@ -12,7 +12,7 @@ export const webSocketDefaults = {
    */
   frameBytesMax: 1_000_000,
   /**
-   * Whether the server pings clients that have sent nothing for half of `timeoutMs` (30 s at most). Default: true. With
+   * Whether the server pings clients that have sent nothing for 10 to 20 s, or sooner if `timeoutMs` is short. Default: true. With
    * `false` clients must send heartbeats.
    */
   pings: true,
@@ -38,6 +38,11 @@ export const longPollDefaults = {
   tokenMaxAgeS: 1_209_600,
   /** Maximum number of sessions on one node. Above it new ones get HTTP 503, and clients try again. Default: 10 000. */
   sessionsMax: 10_000,
+  /**
+   * Whether all clients get binary messages, as `simurgh/client` always does. phoenix.js reads them from 1.8.17 on, and earlier versions
+   * throw. Default: false.
+   */
+  binary: false,
 };
 
 /** Long-poll settings of a mount. */

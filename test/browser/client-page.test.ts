@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chromium as launcher } from "playwright-core";
@@ -53,6 +55,21 @@ describe.skipIf(chromium.missing)("the client in the life of a page", () => {
     await page.click("a");
     await until(() => events.length === 2, "both pushes arrive", 10_000);
     expect(events.sort()).toEqual(["hidden", "pagehide"]);
+  });
+
+  test("pushes over long polling while another script's beacon uses up the allowance for keepalive", async () => {
+    const { origin, events } = await serve();
+    const collector = createServer(() => {}).listen(0, "127.0.0.1");
+    onTestFinished(() => void collector.close().closeAllConnections());
+    await once(collector, "listening");
+    const { page } = await browser.open(origin);
+    await page.evaluate(saveWhenLeft(longPolling));
+
+    const beacon = `navigator.sendBeacon("http://127.0.0.1:${Object(collector.address()).port}", "x".repeat(65_530))`;
+    expect(await page.evaluate(beacon)).toBe(true);
+    await page.evaluate(`room.push("beside the beacon")`);
+    expect(events).toEqual(["beside the beacon"]);
+    await page.close();
   });
 
   test("lets the browser keep such a page for the back button, and continues there", async () => {

@@ -39,6 +39,16 @@ describe.each(browserNames)("%s", (name) => {
     });
   });
 
+  test("stores edits over long polling while a beacon uses up the allowance for keepalive", async () => {
+    const { tab, storedText, answerSlowPage } = await openEditor("long polling");
+    await tab.evaluate(`(window.log = client.channel("log")).join()`);
+
+    await tab.evaluate(`navigator.sendBeacon("/slow", "x".repeat(65_530))`);
+    await tab.evaluate(`log.push("beside the beacon").then(() => type("hello"))`);
+    await eventually(storedText).toBe("hello");
+    answerSlowPage();
+  });
+
   test("stores an edit of the script that leaves the page", async () => {
     const { tab, storedText } = await openEditor();
 

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { POLL_ACCEPT } from "../../channels/protocol/long-poll.js";
 import { webSocketDefaults } from "../../options/option-groups.js";
 import { type HttpAnswer, json } from "../../shared/http-answer.js";
 import { originPasses } from "../../sockets/check-origin.js";
@@ -103,7 +104,8 @@ export class LongPoll {
     const full = refuseIfFull(this.mount, "longpoll");
     if (full !== undefined) return refusalOf(full);
 
-    const session = this.#openSession(decision, request.gone);
+    const isOwnClient = header(request, "accept") === POLL_ACCEPT;
+    const session = this.#openSession(decision, request.gone, isOwnClient || this.#settings.binary);
     if (session === undefined) {
       countRefusal(this.mount, "longpoll", "overloaded");
       return UNAVAILABLE;
@@ -111,11 +113,11 @@ export class LongPoll {
 
     // In the protocol of Phoenix, a 410 with a token begins a session.
     const token = this.#tokens.first({ node: this.mount.pubsub.nodeName, session });
-    return reply({ status: 410, token, messages: [] });
+    return reply({ status: 410, token, messages: [], ...(isOwnClient && { numbered: true }) });
   }
 
   /** Returns the id of the new session, or undefined if the node cannot take it. */
-  #openSession(accepted: AcceptedConnect, clientGone: AbortSignal): string | undefined {
+  #openSession(accepted: AcceptedConnect, clientGone: AbortSignal, binary: boolean): string | undefined {
     const { path, guards } = this.mount;
     const { router, isServing } = this.#parts;
     const { sessionsMax, windowMs } = this.#settings;
@@ -129,7 +131,9 @@ export class LongPoll {
     if (!isServing() || clientGone.aborted) return undefined;
 
     const id = router.createId();
-    const session = new PollSession(this.mount, accepted, windowMs, () => router.sessions.delete(id));
+    const session = new PollSession(this.mount, accepted, { windowMs, binary }, () =>
+      router.sessions.delete(id),
+    );
     // The new session may have exceeded a limit.
     if (session.ended) return undefined;
 

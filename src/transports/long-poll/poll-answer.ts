@@ -1,7 +1,9 @@
+import type { PolledMessage } from "../../channels/protocol/long-poll.js";
+
 /** The answer of a session to a poll or to a posted message. Nodes of different releases send it to each other. */
 export interface PollAnswer {
   readonly status: 200 | 204 | 404 | 408 | 410 | 413;
-  readonly messages?: readonly string[];
+  readonly messages?: readonly PolledMessage[];
   /** For the client's next token. The answers with messages of a session are numbered from 1. */
   readonly number?: number;
 }

@@ -1,4 +1,5 @@
 import type { Frame, FrameBatch } from "../../channels/frame.js";
+import { LINE_NUMBER, type PolledMessage } from "../../channels/protocol/long-poll.js";
 import type { Session } from "../../channels/session.js";
 import type { BufferTally, ClosedBy, Sink } from "../../channels/transport.js";
 import { settlesWithin } from "../../shared/settles-within.js";
@@ -6,6 +7,7 @@ import { openSession } from "../../sockets/connect.js";
 import type { AcceptedConnect } from "../../sockets/connect-decision.js";
 import type { Mount } from "../../sockets/mount.js";
 import { ENDED, HANDLED, NO_MESSAGES, type PollAnswer, TOO_LATE } from "./poll-answer.js";
+import { messageOf } from "./post-body.js";
 import { SentAnswers } from "./sent-answers.js";
 
 /** Maximum size of the messages in one answer, which may pass through another node. A larger message is sent alone. */
@@ -13,6 +15,14 @@ const ANSWER_BYTES_MAX = 262_144;
 
 /** A session ends if it was not polled for this many windows, as in Phoenix. */
 const ABANDONED_AFTER_WINDOWS = 1.5;
+
+const BINARY_FIX = "use simurgh/client, or phoenix.js 1.8.17 or newer with longpoll: { binary: true }";
+
+interface PollSettings {
+  readonly windowMs: number;
+  /** Whether the client can read binary messages. */
+  readonly binary: boolean;
+}
 
 /**
  * The connection of a long-poll client. Messages wait here until the next poll. Further messages wait in the writer of the session,
@@ -25,6 +35,7 @@ export class PollSession implements Sink {
   readonly incompleteBytes = 0;
   /** A post is answered when its messages have been handled. */
   readonly hasBackpressure = true;
+  readonly dropsBinary: boolean;
   ended = false;
 
   readonly #mount: Mount;
@@ -37,8 +48,16 @@ export class PollSession implements Sink {
   #answerPoll: ((answer: PollAnswer) => void) | undefined = undefined;
   /** When the last poll began or ended. */
   #polledAtMs: number;
+  /** That of the latest numbered message. */
+  #postedNumber = 0;
 
-  constructor(mount: Mount, accepted: AcceptedConnect, windowMs: number, onEnd: () => void) {
+  constructor(
+    mount: Mount,
+    accepted: AcceptedConnect,
+    { windowMs, binary }: PollSettings,
+    onEnd: () => void,
+  ) {
+    this.dropsBinary = !binary;
     this.#mount = mount;
     this.#windowMs = windowMs;
     this.#onEnd = onEnd;
@@ -70,9 +89,10 @@ export class PollSession implements Sink {
 
   /** Handles messages in order. Waits for joins and large messages, which may take one window each. */
   async post(messages: readonly (string | Uint8Array)[]): Promise<PollAnswer> {
-    for (const message of messages) {
+    for (const posted of messages) {
+      const message = typeof posted === "string" ? this.#unlessRepeated(posted) : posted;
       if (typeof message === "string") this.#session.onText(message, Buffer.byteLength(message));
-      else this.#session.onBinary(message);
+      else if (message !== undefined) this.#session.onBinary(message);
     }
 
     // A client may post again without waiting for the answer.
@@ -84,6 +104,16 @@ export class PollSession implements Sink {
     }
 
     return this.ended ? ENDED : HANDLED;
+  }
+
+  /** Removes the number of a line. Undefined if that number has been handled. */
+  #unlessRepeated(line: string): string | Uint8Array | undefined {
+    const [prefix, digits] = LINE_NUMBER.exec(line) ?? [];
+    if (prefix === undefined) return line;
+    if (Number(digits) <= this.#postedNumber) return undefined;
+
+    this.#postedNumber = Number(digits);
+    return messageOf(line.slice(prefix.length));
   }
 
   endIfAbandoned(): void {
@@ -141,11 +171,14 @@ export class PollSession implements Sink {
 
   /** Returns whether the writer may continue. After a message it has to wait for the next poll. */
   #enqueue(frames: readonly Frame[]): boolean {
-    // Answers to polls are text, so binary messages are dropped.
-    const texts = frames.filter(({ binary }) => binary === undefined);
-    this.#mount.counters.undeliverable_total += frames.length - texts.length;
+    const readable = this.dropsBinary ? frames.filter(({ binary }) => binary === undefined) : frames;
+    if (readable.length < frames.length) {
+      const { counters, logger, path } = this.#mount;
+      counters.undeliverable_total += frames.length - readable.length;
+      logger.warn("binary message dropped over long poll", { path, fix: BINARY_FIX });
+    }
 
-    this.#queue = this.#queue.concat(texts);
+    this.#queue = this.#queue.concat(readable);
     if (this.#queue.length === 0) return true;
 
     if (this.#answerPoll !== undefined) this.#releasePoll()?.(this.#nextAnswer());
@@ -186,12 +219,12 @@ export class PollSession implements Sink {
 
   /** Takes as many messages from the queue as fit into an answer. */
   #nextAnswer(): PollAnswer {
-    const messages: string[] = [];
+    const messages: PolledMessage[] = [];
     let bytes = 0;
-    for (const { text = "", byteLength } of this.#queue) {
-      bytes += byteLength;
+    for (const { text = "", binary, byteLength } of this.#queue) {
+      bytes += binary ? (byteLength * 4) / 3 : byteLength;
       if (bytes > ANSWER_BYTES_MAX && messages.length > 0) break;
-      messages.push(text);
+      messages.push(binary ? { binary: Buffer.from(binary).toString("base64") } : text);
     }
 
     this.#queue = this.#queue.slice(messages.length);

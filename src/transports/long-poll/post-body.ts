@@ -1,3 +1,4 @@
+import { LINE_NUMBER } from "../../channels/protocol/long-poll.js";
 import { copyText } from "../../shared/copy-text.js";
 
 /** Returns undefined if the body is too large or the client disconnected. */
@@ -29,6 +30,11 @@ function isBase64(text: string): boolean {
   return text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text);
 }
 
+/** A line is text if it begins with `[`, otherwise binary in base64. */
+export function messageOf(line: string): string | Uint8Array {
+  return line.startsWith("[") ? copyText(line) : Buffer.from(line, "base64");
+}
+
 export interface PostBody {
   readonly messages: readonly (string | Uint8Array)[];
   /** Why the rest is left out: a line is invalid or too large. */
@@ -36,8 +42,8 @@ export interface PostBody {
 }
 
 /**
- * Splits a body into messages. With the type `application/x-ndjson` each line is a message: text if it begins with
- * `[`, otherwise binary in base64. Any other body is one text message.
+ * Splits a body into messages. With the type `application/x-ndjson` each line is a message. Any other body is one text message.
+ * A numbered line stays text, which any node can forward to its session.
  */
 export function splitBody(contentType: string | undefined, body: string, frameBytesMax: number): PostBody {
   const hasLines = contentType === "application/x-ndjson";
@@ -45,12 +51,13 @@ export function splitBody(contentType: string | undefined, body: string, frameBy
   const messages: (string | Uint8Array)[] = [];
 
   for (const line of lines) {
-    const isBinary = hasLines && !line.startsWith("[");
-    if (isBinary && !isBase64(line)) return { messages, fault: "invalid" };
+    const bare = hasLines ? line.replace(LINE_NUMBER, "") : line;
+    const isBinary = hasLines && !bare.startsWith("[");
+    if (isBinary && !isBase64(bare)) return { messages, fault: "invalid" };
 
-    const message = isBinary ? Buffer.from(line, "base64") : copyText(line);
-    if (message.length > frameBytesMax) return { messages, fault: "frameBytesMax" };
-    messages.push(message);
+    const length = isBinary ? Buffer.byteLength(bare, "base64") : bare.length;
+    if (length > frameBytesMax) return { messages, fault: "frameBytesMax" };
+    messages.push(hasLines ? messageOf(line) : copyText(line));
   }
 
   return { messages };

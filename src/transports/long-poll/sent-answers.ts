@@ -1,3 +1,4 @@
+import type { PolledMessage } from "../../channels/protocol/long-poll.js";
 import { NO_MESSAGES, type PollAnswer } from "./poll-answer.js";
 
 /**
@@ -18,7 +19,7 @@ export class SentAnswers {
   #offers = 0;
 
   /** Gives the next messages their number. */
-  add(messages: readonly string[]): PollAnswer {
+  add(messages: readonly PolledMessage[]): PollAnswer {
     this.#count++;
     this.#unconfirmed = { status: 200, messages, number: this.#count };
     return this.#unconfirmed;
