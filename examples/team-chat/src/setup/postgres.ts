@@ -2,6 +2,10 @@ import pg from "pg";
 import { installSql, postgres } from "simurgh/postgres";
 import type { Database } from "./database.js";
 
+// A frozen node must not keep a chat locked. The timeout is set for each transaction, because
+// PgBouncer refuses it as a startup parameter, and shares its sessions with other clients.
+const beginSql = "begin; set local idle_in_transaction_session_timeout = '10s'";
+
 export async function openPostgres(url: string): Promise<Database> {
   const pool = new pg.Pool({
     connectionString: url,
@@ -9,8 +13,6 @@ export async function openPostgres(url: string): Promise<Database> {
     connectionTimeoutMillis: 5_000,
     // A dead connection must not hold up the pushes behind its query.
     query_timeout: 15_000,
-    // A frozen node must not keep a chat locked.
-    idle_in_transaction_session_timeout: 10_000,
   });
 
   // Without listeners, a database restart would throw from every open connection.
@@ -29,7 +31,7 @@ export async function openPostgres(url: string): Promise<Database> {
       client.on("error", warn);
 
       try {
-        await client.query("begin");
+        await client.query(beginSql);
         const result = await work(client);
         await client.query("commit");
         hasCommitted = true;
