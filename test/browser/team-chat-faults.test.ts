@@ -104,11 +104,10 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on three no
 
     await cluster.postgres.stop("immediate");
     await grace.submit("Message", "Through a crash");
-    await grace.message("Through a crash").getByText("Failed. The server isn't available.").waitFor();
+    await grace.page.getByRole("alert").getByText("The server isn't available.").waitFor();
     await cluster.postgres.start();
     await until(async () => (await cluster.fleet.nodes()).every(({ ready }) => ready), "the nodes are ready");
     await grace.untilConnected();
-    await grace.click("Retry");
     await grace.message("Through a crash").getByText("Sent ").waitFor();
     await expectStoredMessages(cluster, "Launch", tabs);
 
@@ -128,22 +127,22 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on three no
     await ada.click("Show older messages");
     await ada.message("Hello").waitFor();
 
-    await linus.message("From a tunnel").getByText("Failed. The server isn't available.").waitFor();
+    await linus.page.getByRole("alert").getByText("The server isn't available.").waitFor();
     const inHistory = `select from simurgh.outbox union all
       select from simurgh.messages where key like '%inbox:linus%' and expires_at > now()`;
     await until(async () => (await cluster.query(inHistory)).length === 0, "the history has expired", 30_000);
 
     linus.frames.length = 0;
-    linus.goOnline();
-    linusPhone.goOnline();
-    await expect.poll(() => linus.frames.join(), soon).toContain('"recovered":false');
 
-    // Nothing else happens until both tabs have caught up, so no later event can help them.
+    // Nothing else happens until the phone has caught up, so no later event can help it.
+    linusPhone.goOnline();
     await expectStoredMessages(cluster, "Launch", [linusPhone]);
+
+    linus.goOnline();
+    await expect.poll(() => linus.frames.join(), soon).toContain('"recovered":false');
     await linus.message("Step 55").waitFor();
     expect(await wasBlank()).toBe(false);
 
-    await linus.click("Retry");
     await linus.message("From a tunnel").getByText("Sent ").waitFor();
     await expectStoredMessages(cluster, "Launch", tabs);
 

@@ -1,36 +1,21 @@
 import { randomUUID } from "node:crypto";
 import pg from "pg";
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { Session } from "../../examples/team-chat/src/shared.js";
-import { connect } from "../../src/client-node.js";
 import { accessibilityViolations } from "../support/browser/accessibility.js";
 import { pictureOfTabs } from "../support/browser/tab-pictures.js";
+import { startPgBouncer } from "../support/postgres/pgbouncer.js";
 import { startPostgres, urlOf } from "../support/postgres/postgres.js";
 import { requireChromium, requireServer } from "../support/servers.js";
 import { type Cluster, newFolder, startCluster, startTeamChat } from "../support/team-chat/team-chat.js";
-import { password, TeamTab } from "../support/team-chat/team-tab.js";
+import { TeamTab } from "../support/team-chat/team-tab.js";
+import { connectAs, createChat, password, postSignIn } from "../support/team-chat/team-user.js";
 import { until } from "../support/wait.js";
 
 const chromium = requireChromium();
 const postgres = requireServer("pg_ctlcluster");
+const pgbouncer = requireServer("pgbouncer");
 
 const soon = { timeout: 15_000 };
-
-function postSignIn(port: number, name: string, password: string): Promise<Response> {
-  const body = new URLSearchParams({ name, password });
-  return fetch(`http://localhost:${port}/session`, { method: "POST", body });
-}
-
-/** A client without the page, which can push what the page never would. */
-async function connectAs(port: number, name: string) {
-  const { token }: Session = await (await postSignIn(port, name, password)).json();
-  const client = connect(`ws://localhost:${port}/socket`, { token: () => token });
-  onTestFinished(() => client.disconnect());
-
-  const inbox = client.channel(`inbox:${name}`);
-  await inbox.join();
-  return { client, inbox };
-}
 
 async function expectAccessible({ page }: TeamTab): Promise<void> {
   expect(await accessibilityViolations(page)).toEqual([]);
@@ -99,7 +84,11 @@ describe.skipIf(chromium.missing)("the team chat on PGlite", () => {
     await until(isBack, "the killed node is back", 60_000);
 
     await first.end();
+    await ada.submit("Message", "While it's down");
     const second = await startTeamChat({ DATABASE_URL: "" }, folder);
+    ada.relay.target = `127.0.0.1:${second.port}`;
+    await ada.message("While it's down").getByText("Sent ").waitFor();
+
     const adaAgain = await TeamTab.signIn(chromium.path, second.port, "ada");
     await adaAgain.open("Launch");
     expect(await adaAgain.messages()).toEqual([
@@ -107,6 +96,7 @@ describe.skipIf(chromium.missing)("the team chat on PGlite", () => {
       `grace: ${longest}`,
       "ada: One",
       "ada: Two",
+      "ada: While it's down",
     ]);
   }, 120_000);
 });
@@ -236,7 +226,7 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
       const rowsBefore = await countRowsRead(cluster);
       ada.frames.length = 0;
 
-      await ada.page.reload();
+      await ada.page.goto(new URL("/", ada.page.url()).href);
       await expect.poll(() => ada.unread(), soon).toEqual({ Archive: "99+" });
       await ada.open("Archive");
       await expect.poll(() => ada.unread(), soon).toEqual({ Archive: "0" });
@@ -270,7 +260,7 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     await expect.poll(() => ada.messages(), soon).toEqual([...latest, "ada: I'm back"]);
 
     // Older messages don't move the one that she is reading, and her own brings her back to the end.
-    await ada.page.getByRole("log").evaluate((list) => list.scrollTo({ top: -list.scrollHeight }));
+    await ada.page.getByRole("log").evaluate((list) => list.scrollTo({ top: 0 }));
     await ada.click("Show older messages");
     await ada.message("Message 4902").waitFor();
     expect(await ada.isInView("Message 4952")).toBe(true);
@@ -279,17 +269,12 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     expect(await ada.isInView("Down here")).toBe(true);
   }, 120_000);
 
-  test("forgets a failed message that turns out to be stored", async () => {
+  test("forgets an unconfirmed message that turns out to be stored", async () => {
     const cluster = await startCluster();
     await postSignIn(cluster.fleet.port, "grace", password);
     const ada = await TeamTab.signIn(chromium.path, cluster.fleet.port, "ada");
     await ada.createChat("Launch", ["grace"]);
     const [launch] = await cluster.query<{ id: string }>("select id from chats");
-
-    // The reload leaves no timer of the real clock.
-    await ada.page.clock.install();
-    await ada.page.reload();
-    await ada.open("Launch");
 
     const lock = await cluster.connect();
     await lock.query("begin; select from chats for update");
@@ -299,12 +284,11 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     await ada.goOffline();
     await lock.query("commit");
 
-    const notSent = ada.page.getByRole("navigation").getByText("not sent");
-    await ada.page.clock.runFor(15_000); // The timeout of a send.
-    await notSent.waitFor();
+    const unconfirmed = ada.page.getByRole("navigation").getByText("unconfirmed");
+    await unconfirmed.waitFor();
     await ada.click("Close");
     ada.goOnline();
-    await notSent.waitFor({ state: "detached" });
+    await unconfirmed.waitFor({ state: "detached" });
     await ada.open("Launch");
     await ada.message("Ghost").getByText("Sent ").waitFor();
 
@@ -328,5 +312,38 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
 
     expect((await postSignIn(port, "ada", password)).status).toBe(200);
     expect((await admin.query("select name from public.users")).rows).toEqual([{ name: "ada" }]);
+  }, 120_000);
+});
+
+describe.skipIf(postgres.missing || pgbouncer.missing)("the team chat behind PgBouncer", () => {
+  test("works in transaction mode, and sets its timeout only for its own transactions", async () => {
+    const server = await startPostgres();
+    onTestFinished(() => server.end());
+    const bouncer = await startPgBouncer(pgbouncer, server, "transaction", ["default_pool_size = 5"]);
+    onTestFinished(bouncer.end);
+
+    const url = `postgresql://postgres@127.0.0.1:${bouncer.port}/postgres`;
+    const { port } = await startTeamChat({ DATABASE_URL: url });
+    const pool = new pg.Pool({ connectionString: url });
+    onTestFinished(() => pool.end());
+
+    const timeout = "current_setting('idle_in_transaction_session_timeout')";
+    await pool.query(`alter table chat_messages add column timeout text default ${timeout}`);
+
+    const [ada, grace] = [await connectAs(port, "ada"), await connectAs(port, "grace")];
+    const received: unknown[] = [];
+    grace.inbox.on("message", (message) => received.push(message));
+    await createChat(ada, "Launch", ["grace"], ["Hello"]);
+
+    await expect.poll(() => received, soon).toMatchObject([{ author: "ada", body: "Hello" }]);
+    expect((await pool.query("select timeout from chat_messages")).rows).toEqual([{ timeout: "10s" }]);
+
+    // Five open transactions hold all of PgBouncer's sessions.
+    const clients = await Promise.all(Array.from({ length: 5 }, () => pool.connect()));
+    for (const client of clients) await client.query("begin");
+    for (const client of clients) {
+      const { rows } = await client.query(`select ${timeout} as timeout`).finally(() => client.release(true));
+      expect(rows).toEqual([{ timeout: "0" }]);
+    }
   }, 120_000);
 });

@@ -3,6 +3,7 @@
 export const pageSize = 50;
 export const unreadMax = 100;
 export const bodyLengthMax = 2_000;
+export const titleLengthMax = 60;
 
 export type Message = {
   chatId: string;
@@ -31,4 +32,4 @@ export type Chat = {
 
 export type Events = { message: Message; chats_changed: Record<string, never> };
 
-export type Session = { user: string; token: string };
+export type Session = { user: string; token: string; expiresAtMs: number };

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
-import { onTestFinished } from "vitest";
+import { afterAll, beforeAll, onTestFinished } from "vitest";
 import { requestFleet } from "../../../src/cli/control/client.js";
 import type { NodeRow } from "../../../src/cli/control/messages.js";
 import type { Fleet } from "../fleet/fleet.js";
@@ -18,8 +18,19 @@ export function newFolder(): string {
   return folder;
 }
 
-/** Runs what `npm start` runs in `examples/team-chat`, until the end of the test. */
-export async function startTeamChat(env: NodeJS.ProcessEnv, folder = newFolder()): Promise<Fleet> {
+interface StartOptions {
+  /** For `simurgh up`. */
+  readonly args?: readonly string[];
+  /** Gets the function that stops the team chat. By default, it runs at the end of the test. */
+  onEnd?(end: () => Promise<void>): void;
+}
+
+/** Runs what `npm start` runs in `examples/team-chat`. */
+export async function startTeamChat(
+  env: NodeJS.ProcessEnv,
+  folder = newFolder(),
+  { args: moreArgs = [], onEnd = onTestFinished }: StartOptions = {},
+): Promise<Fleet> {
   const port = await freePort();
   const args = [
     join(root, "examples/team-chat/dist/setup/start.js"),
@@ -27,6 +38,7 @@ export async function startTeamChat(env: NodeJS.ProcessEnv, folder = newFolder()
     String(port),
     "--balancer",
     "embedded",
+    ...moreArgs,
   ];
   const up = startProgram(process.execPath, args, env, folder);
 
@@ -34,12 +46,49 @@ export async function startTeamChat(env: NodeJS.ProcessEnv, folder = newFolder()
     up.child.kill("SIGTERM");
     await up.ended;
   }
-  onTestFinished(end);
+  onEnd(end);
   await up.line("ready ");
 
   // The fleet runs the same code.
   const nodes = async () => (await requestFleet(port, { command: "nodes" })) as NodeRow[];
   return { up, port, nodes, processes: () => [up.pid, ...descendants(up.pid)], end };
+}
+
+export interface SharedTeamChat {
+  readonly folder: string;
+  readonly env: NodeJS.ProcessEnv;
+  /** Each start has another port. */
+  readonly port: number;
+  start(): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/**
+ * One node for all tests of a suite. Call it within `describe`, and give each test its own users. It runs on PostgreSQL, because
+ * creating PGlite's database takes much longer.
+ */
+export function useTeamChat(): SharedTeamChat {
+  const shared = { folder: "", env: {}, port: 0, start, stop: async () => {} };
+  let postgres: PostgresServer | undefined;
+
+  async function start(): Promise<void> {
+    const onEnd = (end: () => Promise<void>) => Object.assign(shared, { stop: end });
+    shared.port = (await startTeamChat(shared.env, shared.folder, { args: ["--nodes", "1"], onEnd })).port;
+  }
+
+  beforeAll(async () => {
+    postgres = await startPostgres();
+    shared.env = { DATABASE_URL: urlOf(postgres.folder, "postgres") };
+    shared.folder = mkdtempSync(join(tmpdir(), "simurgh-team-chat-"));
+    await start();
+  }, 60_000);
+
+  afterAll(async () => {
+    await shared.stop();
+    await postgres?.end();
+    rmSync(shared.folder, { recursive: true, force: true });
+  }, 60_000);
+  return shared;
 }
 
 export interface Cluster {

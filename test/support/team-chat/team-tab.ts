@@ -1,41 +1,57 @@
-import type { Locator, Page } from "playwright-core";
+import type { BrowserContext, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { expect, onTestFinished } from "vitest";
 import { startBrowser } from "../browser/browser.js";
 import { Relay } from "../relay.js";
+import { password } from "./team-user.js";
 
-export const password = "open sesame";
+export const phone = { viewport: { width: 360, height: 640 }, hasTouch: true, isMobile: true };
+
+interface Options {
+  readonly device?: BrowserContextOptions;
+  /** Runs before each page's own script. */
+  readonly initScript?: string;
+}
 
 /** A signed-in tab of the team chat, behind a relay that can take it offline. */
 export class TeamTab {
-  readonly user: string;
+  user: string;
   readonly page: Page;
   /** All frames that the tab has received. */
   readonly frames: string[] = [];
   /** The node of its latest connection. */
   node: string | undefined;
-  readonly #relay: Relay;
+  readonly relay: Relay;
 
   private constructor(user: string, page: Page, relay: Relay) {
     this.user = user;
     this.page = page;
-    this.#relay = relay;
+    this.relay = relay;
+  }
+
+  /** Signs in with a new browser profile. */
+  static async signIn(chromium: string, port: number, user: string, options: Options = {}): Promise<TeamTab> {
+    const browser = await startBrowser(chromium, options.device);
+    onTestFinished(() => browser.close());
+    if (options.initScript) await browser.context.addInitScript(options.initScript);
+
+    return TeamTab.#open(browser.context, await Relay.start(`127.0.0.1:${port}`), user);
+  }
+
+  /** Another tab of the same browser, which shares this one's storage and relay. */
+  newTab(user = this.user): Promise<TeamTab> {
+    return TeamTab.#open(this.page.context(), this.relay, user);
   }
 
   /** The test fails if the page throws. */
-  static async signIn(chromium: string, port: number, user: string): Promise<TeamTab> {
-    const browser = await startBrowser(chromium);
-    const relay = await Relay.start(`127.0.0.1:${port}`);
-    const page = await browser.context.newPage();
+  static async #open(context: BrowserContext, relay: Relay, user: string): Promise<TeamTab> {
+    const page = await context.newPage();
     const tab = new TeamTab(user, page, relay);
 
     const exceptions: Error[] = [];
     page.on("pageerror", (error) => exceptions.push(error));
-    onTestFinished(async () => {
-      await browser.close();
-      expect(exceptions).toEqual([]);
-    });
+    onTestFinished(() => expect(exceptions).toEqual([]));
 
-    const devTools = await browser.context.newCDPSession(page);
+    const devTools = await context.newCDPSession(page);
     devTools.on("Network.webSocketFrameReceived", ({ response }) => tab.frames.push(response.payloadData));
     devTools.on("Network.webSocketHandshakeResponseReceived", ({ response }) => {
       tab.node = new Headers(response.headers).get("x-simurgh-node") ?? undefined;
@@ -43,10 +59,19 @@ export class TeamTab {
     await devTools.send("Network.enable");
 
     await page.goto(`http://${relay.address}/`);
-    await page.getByLabel("Name").fill(user);
-    await tab.submit("Password (at least 8 characters)", password);
-    await tab.untilConnected();
+    await tab.signInAs(user);
     return tab;
+  }
+
+  async signInAs(user: string): Promise<void> {
+    this.user = user;
+    await this.page.getByLabel("Name").fill(user);
+    await this.submit("Password (at least 8 characters)", password);
+    await this.untilConnected();
+  }
+
+  get composer(): Locator {
+    return this.page.getByLabel("Message", { exact: true });
   }
 
   untilConnected(): Promise<void> {
@@ -54,13 +79,13 @@ export class TeamTab {
   }
 
   async goOffline(): Promise<void> {
-    this.#relay.cut();
-    this.#relay.silence();
+    this.relay.cut();
+    this.relay.silence();
     await this.page.getByText("Connecting…").waitFor();
   }
 
   goOnline(): void {
-    this.#relay.heal();
+    this.relay.heal();
   }
 
   /** Playwright keeps every tab visible, so this tells the page what a browser would. */
@@ -119,7 +144,7 @@ export class TeamTab {
   }
 
   scrollToEnd(): Promise<void> {
-    return this.page.getByRole("log").evaluate((list) => list.scrollTo({ top: 0 }));
+    return this.page.getByRole("log").evaluate((list) => list.scrollTo({ top: list.scrollHeight }));
   }
 
   async isInView(body: string): Promise<boolean> {
@@ -149,11 +174,8 @@ export class TeamTab {
 
   /** The unread counts, by the titles of the chats. */
   async unread(): Promise<Record<string, string>> {
-    const read = (buttons: Element[]) =>
-      buttons.map((button) => [
-        button.firstChild?.textContent,
-        button.querySelector("b")?.textContent ?? "0",
-      ]);
-    return Object.fromEntries(await this.page.locator("nav > button").evaluateAll(read));
+    const read = (links: Element[]) =>
+      links.map((link) => [link.firstChild?.textContent, link.querySelector("b")?.textContent ?? "0"]);
+    return Object.fromEntries(await this.page.locator("nav > a").evaluateAll(read));
   }
 }

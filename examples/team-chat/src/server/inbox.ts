@@ -4,28 +4,11 @@
  */
 import { channel, error } from "simurgh";
 import { broadcast } from "simurgh/postgres";
-import { z } from "zod";
 import { db } from "../setup/database.js";
-import { userName } from "../setup/sign-in.js";
-import { bodyLengthMax, type Events, type Message, pageSize } from "../shared.js";
+import { type Events, type Message, pageSize } from "../shared.js";
 import { listChats } from "./chats.js";
 import { changeChat, isMember, notAMember, tellMembers } from "./members.js";
-
-// PostgreSQL can't store every control character, so this refuses all except `\t`.
-const text = z
-  .string()
-  .trim()
-  .regex(/^[\t\P{Cc}]+$/u);
-// Like the input's `maxLength`, this counts an emoji twice, which `max` doesn't.
-const body = text.refine(({ length }) => length <= bodyLengthMax);
-
-const inChat = z.object({ chatId: z.uuid() });
-const newMessage = inChat.extend({ id: z.uuid(), body });
-const edit = inChat.extend({ id: z.uuid(), body: body.nullable() });
-const atSeq = inChat.extend({ seq: z.int32() });
-const atVersion = inChat.extend({ version: z.int32() });
-const newChat = inChat.extend({ title: text.max(60) });
-const member = inChat.extend({ name: userName });
+import { atSeq, atVersion, edit, member, newChat, newMessage } from "./payloads.js";
 
 const columns = `chat_id as "chatId", id, seq, version, author, body,
   date_part('epoch', sent_at) * 1000 as "sentAtMs"`;
@@ -128,7 +111,8 @@ export const inbox = channel<Events, { user: string }>()
       if (ch.assigns.user !== owner) return error({ reason: "Only the owner can do that." });
 
       const { rows } = await tx.query("select from users where name = $1", [name]);
-      if (rows.length === 0) return error({ reason: `Nobody has signed in as ${name} yet.` });
+      if (rows.length === 0)
+        return error({ reason: `Nobody has signed in as ${name} yet. Check the spelling.` });
 
       await tx.query(
         "insert into members (chat_id, name, read_seq) values ($1, $2, $3) on conflict do nothing",

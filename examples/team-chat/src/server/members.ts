@@ -3,7 +3,9 @@ import { error } from "simurgh";
 import { db, type Queryable } from "../setup/database.js";
 import type { Events } from "../shared.js";
 
-export const notAMember = error({ reason: "You aren't in this chat." });
+export const notAMember = error({
+  reason: "You aren't in this chat. Ask its owner to add you.",
+});
 
 export async function isMember(chatId: string, user: string): Promise<boolean> {
   const sql = "select from members where chat_id = $1 and name = $2";

@@ -14,7 +14,10 @@ import { inbox } from "../server/inbox.js";
 import { online, people, typing } from "../server/presence.js";
 import type { Session } from "../shared.js";
 import { db } from "./database.js";
+import { tokenSecret } from "./development-secret.js";
 import { signIn } from "./sign-in.js";
+
+const tokenLifetimeS = 24 * 60 * 60;
 
 const servePage = serveStatic(fileURLToPath(new URL("../public", import.meta.url)));
 
@@ -34,16 +37,24 @@ export type App = ReturnType<typeof createSocket>;
 
 /** Creates one node. */
 export default function app({ secretKeyBase }: NodeContext): Endpoint {
-  const tokens = phoenixToken({ secret: secretKeyBase, salt: "team chat" });
+  const tokens = phoenixToken({ secret: tokenSecret(secretKeyBase), salt: "team chat" });
 
   async function serveSignIn(
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
-    const user = await signIn(request);
-    if (user === undefined) return void response.writeHead(401).end();
+    const result = await signIn(request);
+    if ("problem" in result) {
+      response.writeHead(401, { "content-type": "text/plain" }).end(result.problem);
+      return;
+    }
 
-    const session: Session = { user, token: tokens.sign(user) };
+    const session: Session = {
+      user: result.user,
+      // The server counts in whole seconds, so it may refuse the token a second early.
+      expiresAtMs: Date.now() + (tokenLifetimeS - 1) * 1_000,
+      token: tokens.sign(result.user, { maxAgeSeconds: tokenLifetimeS }),
+    };
     response
       .writeHead(200, { "content-type": "application/json" })
       .end(JSON.stringify(session));

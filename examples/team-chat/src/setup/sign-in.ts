@@ -12,20 +12,23 @@ export const userName = z
   .string()
   .trim()
   .toLowerCase()
-  .regex(/^[a-z0-9]{1,20}$/);
-const form = z.object({ name: userName, password: z.string().min(8) });
+  .regex(/^[a-z0-9]{1,20}$/, "Enter a name of up to 20 letters (a to z) and digits.");
+const password = z.string().min(8, "Enter a password of at least 8 characters.");
+const form = z.object({ name: userName, password });
+
+type Result = { user: string } | { problem: string };
 
 const hashOf = promisify<string, string, number, Buffer>(scrypt);
 
 /** Returns the user if the posted form has the right password. */
-export async function signIn(request: IncomingMessage): Promise<string | undefined> {
+export async function signIn(request: IncomingMessage): Promise<Result> {
   const bytes = Number(request.headers["content-length"] ?? Infinity);
-  if (bytes > formBytesMax) return undefined;
+  if (bytes > formBytesMax) return { problem: "Enter a shorter name or password." };
 
-  const { data } = form.safeParse(
+  const { data, error } = form.safeParse(
     Object.fromEntries(new URLSearchParams(await text(request))),
   );
-  if (!data) return undefined;
+  if (error) return { problem: error.issues.map(({ message }) => message).join(" ") };
 
   const newSalt = randomUUID();
   const newHash = await hashOf(data.password, newSalt, 32);
@@ -38,5 +41,6 @@ export async function signIn(request: IncomingMessage): Promise<string | undefin
   if (!account) throw new Error("no account was returned");
 
   const hash = await hashOf(data.password, account.salt, 32);
-  return timingSafeEqual(hash, Buffer.from(account.hash, "hex")) ? data.name : undefined;
+  if (timingSafeEqual(hash, Buffer.from(account.hash, "hex"))) return { user: data.name };
+  return { problem: "That password is wrong. Try again, or choose another name." };
 }

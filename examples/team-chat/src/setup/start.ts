@@ -1,6 +1,7 @@
 /** `npm start`: runs `simurgh up` with three nodes on PostgreSQL, or with one on PGlite. */
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import { developmentSecret } from "./development-secret.js";
 
 const simurgh = fileURLToPath(new URL("../../../../dist/cli/main.js", import.meta.url));
 const server = fileURLToPath(new URL("server.js", import.meta.url));
@@ -19,7 +20,9 @@ const args = [
   ...options,
   ...process.argv.slice(2),
 ];
-const up = spawn(process.execPath, args, { stdio: "inherit" });
+const secret = await developmentSecret(".simurgh", process.env);
+const env = { ...process.env, DEVELOPMENT_SECRET: secret };
+const up = spawn(process.execPath, args, { env, stdio: "inherit" });
 
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => up.kill());
 up.on("exit", (code) => process.exit(code ?? 1));

@@ -1,12 +1,20 @@
 import { ChannelError } from "simurgh/client";
 
-/** Says why a push or a request failed, in words for the user. */
-export function explain(cause: unknown): string {
-  if (!(cause instanceof ChannelError))
-    return cause instanceof Error ? cause.message : String(cause);
-  if (cause.issues.length > 0) return "That input isn't valid.";
+/** Whether the application has refused a push, so that a retry would get the same answer. */
+export function isRefusal(cause: unknown): cause is ChannelError {
+  if (!(cause instanceof ChannelError)) return false;
 
   // Only Simurgh's own errors have a code.
-  const isRefusal = cause.status === "error" && cause.code === undefined;
-  return (isRefusal && cause.reason) || "The server isn't available.";
+  return cause.issues.length > 0 || (cause.status === "error" && cause.code === undefined);
+}
+
+/** Says why a push or a request failed, and what the user can do. */
+export function explain(cause: unknown): string {
+  if (isRefusal(cause)) return cause.issues[0]?.message ?? cause.reason ?? cause.message;
+  if (!(cause instanceof ChannelError))
+    return cause instanceof Error ? cause.message : String(cause);
+
+  return cause.mayHaveRun
+    ? "The server hasn't confirmed this, but it may have worked. It's safe to try again."
+    : "The server isn't available. Check your connection, and try again.";
 }

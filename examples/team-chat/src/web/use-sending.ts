@@ -1,58 +1,65 @@
-import { useEffect, useState } from "react";
+import { useEffect, useEffectEvent, useState } from "react";
 import { useEvent } from "simurgh/react";
-import type { Message } from "../shared.js";
-import { explain } from "./explain.js";
+import { explain, isRefusal } from "./explain.js";
 import type { Inbox } from "./use-chats.js";
+import { type Unsent, type UnsentList, useUnsent } from "./use-unsent.js";
 
-/** Until then, the client retries by itself after a reconnect. */
-const sendTimeoutMs = 15_000;
+const retryMs = 1_000;
 
-/** A message that the server hasn't confirmed. It has a `problem` if sending has failed. */
-export type Unsent = { chatId: string; id: string; body: string; problem?: string };
-
-export type Sending = {
-  unsent: Unsent[];
-  /** To retry a message, pass it again. Its id keeps it from being stored twice. */
-  send(message: Unsent): Promise<void>;
-  /** Removes a message from `unsent`. */
-  forget(id: string): void;
+export type Sending = UnsentList & {
+  /** Whether the messages are waiting for the connection or the server to come back. */
+  isStalled: boolean;
+  /** Why the server has refused a message, by its id. It's skipped until `retry`. */
+  refusals: Record<string, string>;
+  retry(id: string): void;
 };
 
-export function useSending(inbox: Inbox): Sending {
-  const [unsent, setUnsent] = useState<Unsent[]>([]);
+/**
+ * Sends the user's unsent messages one at a time, so none overtakes another. Several tabs may
+ * send the same message, because its id keeps it from being stored twice.
+ */
+export function useSending(inbox: Inbox, user: string): Sending {
+  const unsent = useUnsent(user);
+  const [refusals, setRefusals] = useState<Record<string, string>>({});
+  const [failedId, setFailedId] = useState<string>();
 
-  const forget = (id: string) => setUnsent((list) => list.filter((other) => other.id !== id));
+  const isJoined = inbox.status === "joined";
+  const next = unsent.messages.find(({ id }) => !(id in refusals));
+  const nextId = isJoined ? next?.id : undefined;
 
-  // A message can be stored although its reply was lost, even after its chat is closed.
-  useEvent(inbox, "message", ({ id }) => forget(id));
+  // A message can be stored although its reply was lost.
+  useEvent(inbox, "message", ({ id }) => unsent.remove(id));
 
-  async function send({ chatId, id, body }: Unsent): Promise<void> {
-    const message = { chatId, id, body };
-    forget(id);
-    setUnsent((list) => [...list, message]);
+  async function send(message: Unsent, signal: AbortSignal): Promise<void> {
+    const { chatId, id, body } = message;
 
     try {
-      await inbox.push("send", message, { timeoutMs: sendTimeoutMs });
-      forget(id);
+      await inbox.push("send", { chatId, id, body }, { signal });
+      unsent.remove(id);
     } catch (cause) {
-      const failed = { ...message, problem: explain(cause) };
-      setUnsent((list) => list.map((other) => (other.id === id ? failed : other)));
+      if (signal.aborted) return;
+      if (isRefusal(cause)) return setRefusals((all) => ({ ...all, [id]: explain(cause) }));
+
+      console.warn("will retry:", cause);
+      setFailedId(id);
+      setTimeout(() => signal.aborted || send(message, signal), retryMs);
     }
   }
+  const sendNext = useEffectEvent((signal: AbortSignal) => next && send(next, signal));
 
-  return { unsent, send, forget };
-}
-
-/** A chat's unsent messages. After a long outage, only `stored` shows that one has arrived. */
-export function useUnsent(
-  sending: Sending,
-  chatId: string,
-  stored: Message[] = [],
-): Unsent[] {
-  const isStored = ({ id }: Unsent) => stored.some((message) => message.id === id);
+  // An attempt ends if its message is discarded, the connection is lost or the user signs out.
   useEffect(() => {
-    for (const { id } of sending.unsent.filter(isStored)) sending.forget(id);
-  });
+    if (nextId === undefined) return;
 
-  return sending.unsent.filter((one) => one.chatId === chatId && !isStored(one));
+    const attempt = new AbortController();
+    sendNext(attempt.signal);
+    return () => attempt.abort();
+  }, [nextId]);
+
+  return {
+    ...unsent,
+    isStalled: next !== undefined && (!isJoined || next.id === failedId),
+    refusals,
+    retry: (id) => setRefusals(({ [id]: _retried, ...others }) => others),
+  };
 }

@@ -3,15 +3,26 @@ import type { Client } from "simurgh/client";
 import { useChannel, useOthers, useSetPresence } from "simurgh/react";
 import type { App } from "../../setup/server.js";
 import { bodyLengthMax } from "../../shared.js";
-import type { Sending } from "../use-sending.js";
+import { useDrafts } from "../use-drafts.js";
 import { Form } from "./form.js";
 
 /** How long someone counts as typing after their last key. */
 const typingMs = 4_000;
 
-type Props = { client: Client<App>; chatId: string; user: string; sending: Sending };
+type Props = {
+  client: Client<App>;
+  chatId: string;
+  user: string;
+  onSend(body: string): void;
+};
 
-export function Composer({ client, chatId, user, sending }: Props): ReactNode {
+/** On a touch screen, the focus would open the keyboard over the messages. */
+function focusUnlessTouch(input: HTMLInputElement | null): void {
+  if (!matchMedia("(pointer: coarse)").matches) input?.focus();
+}
+
+export function Composer({ client, chatId, user, onSend }: Props): ReactNode {
+  const drafts = useDrafts(user);
   const typing = useChannel(client, `typing:${chatId}`);
   const setTyping = useSetPresence(typing);
   const typingTimer = useRef<number>(undefined);
@@ -19,7 +30,9 @@ export function Composer({ client, chatId, user, sending }: Props): ReactNode {
   const typists = new Set(useOthers(typing).map(({ meta }) => meta.user));
   typists.delete(user);
 
-  function onInput(): void {
+  function onChange(text: string): void {
+    drafts.set(chatId, text);
+
     setTyping({});
     clearTimeout(typingTimer.current);
     typingTimer.current = window.setTimeout(() => setTyping(null), typingMs);
@@ -27,7 +40,10 @@ export function Composer({ client, chatId, user, sending }: Props): ReactNode {
 
   function send({ body = "" }: Record<string, string>): void {
     setTyping(null);
-    if (body.trim() !== "") sending.send({ chatId, id: crypto.randomUUID(), body });
+
+    // If this throws, the draft stays.
+    if (body.trim() !== "") onSend(body);
+    drafts.set(chatId, "");
   }
 
   return (
@@ -39,12 +55,14 @@ export function Composer({ client, chatId, user, sending }: Props): ReactNode {
       </small>
       <Form onSubmit={send}>
         <input
+          ref={focusUnlessTouch}
           name="body"
           aria-label="Message"
           placeholder="Message"
           autoComplete="off"
           maxLength={bodyLengthMax}
-          onInput={onInput}
+          value={drafts.byChatId.get(chatId) ?? ""}
+          onChange={({ target }) => onChange(target.value)}
         />
         <button type="submit">Send</button>
       </Form>

@@ -4,11 +4,16 @@ import { explain } from "../explain.js";
 type Props = {
   /** Gets the values by the names of their inputs. */
   onSubmit(values: Record<string, string>): unknown;
+  onEscape?(): void;
   children: ReactNode;
 };
 
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: "nearest" });
+}
+
 /** A form that clears itself if `onSubmit` succeeds, and otherwise says why it failed. */
-export function Form({ onSubmit, children }: Props): ReactNode {
+export function Form({ onSubmit, onEscape, children }: Props): ReactNode {
   const [problem, setProblem] = useState<string>();
 
   async function submit(form: HTMLFormElement): Promise<void> {
@@ -33,9 +38,17 @@ export function Form({ onSubmit, children }: Props): ReactNode {
         event.preventDefault();
         submit(event.currentTarget);
       }}
+      onKeyDown={({ key, nativeEvent }) => {
+        // While an input method is composing, Escape only closes its suggestions.
+        if (key === "Escape" && !nativeEvent.isComposing) onEscape?.();
+      }}
     >
       {children}
-      {problem && <p role="alert">{problem}</p>}
+      {problem && (
+        <p ref={reveal} role="alert">
+          {problem}
+        </p>
+      )}
     </form>
   );
 }

@@ -19,16 +19,24 @@ export function Members({ inbox, chat, user, online, reload }: Props): ReactNode
   }, [away, reload]);
 
   return (
-    <aside aria-label="Members">
+    <aside aria-label="Members" tabIndex={-1}>
+      {user === owner && (
+        <Form onSubmit={({ name = "" }) => inbox.push("add_member", { chatId, name })}>
+          <input name="name" aria-label="New member" placeholder="New member" required />
+          <button type="submit">Add</button>
+        </Form>
+      )}
       <ul>
         {members.map(({ name, seenAtMs }) => (
           <li key={name}>
-            <b>{name}</b>
-            {online.includes(name) ? (
-              <small className="online">online</small>
-            ) : (
-              <small>last seen {formatTime(seenAtMs)}</small>
-            )}
+            <div>
+              <b>{name}</b>
+              {online.includes(name) ? (
+                <small className="online">online</small>
+              ) : (
+                <small>last seen {formatTime(seenAtMs)}</small>
+              )}
+            </div>
             {user === owner && name !== owner && (
               <Form onSubmit={() => inbox.push("remove_member", { chatId, name })}>
                 <button type="submit" aria-label={`Remove ${name}`}>
@@ -39,12 +47,6 @@ export function Members({ inbox, chat, user, online, reload }: Props): ReactNode
           </li>
         ))}
       </ul>
-      {user === owner && (
-        <Form onSubmit={({ name = "" }) => inbox.push("add_member", { chatId, name })}>
-          <input name="name" aria-label="New member" placeholder="New member" required />
-          <button type="submit">Add</button>
-        </Form>
-      )}
     </aside>
   );
 }

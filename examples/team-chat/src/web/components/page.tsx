@@ -1,27 +1,43 @@
 import { type ReactNode, StrictMode, useState } from "react";
 import { createRoot } from "react-dom/client";
 import type { Session } from "../../shared.js";
+import { openChat } from "../address.js";
+import { ignoreRepeats } from "../browser/ignore-repeats.js";
+import { keepFocus } from "../browser/keep-focus.js";
+import { loadSession, saveSession, whyRefused } from "../session.js";
 import { SignIn } from "./sign-in.js";
 import { Workspace } from "./workspace.js";
 
-// Each tab has its own session, so you can try several users in one browser.
-const storedSession = (): Session | null =>
-  JSON.parse(sessionStorage.getItem("session") ?? "null");
-
 function Page(): ReactNode {
-  const [session, setSession] = useState(storedSession);
+  const [session, setSession] = useState(loadSession);
+  const [refused, setRefused] = useState<{ user: string; reason: string }>();
 
-  function changeSession(next: Session | null): void {
-    sessionStorage.setItem("session", JSON.stringify(next));
+  function changeSession(next: Session | undefined): void {
+    saveSession(next);
     setSession(next);
+    setRefused(undefined);
   }
 
-  if (!session) return <SignIn onSignIn={changeSession} />;
-  return <Workspace session={session} onSignOut={() => changeSession(null)} />;
+  function onSignOut(): void {
+    changeSession(undefined);
+    openChat(undefined);
+  }
+
+  // The address stays, so the user returns to the same chat.
+  function onRefused(old: Session): void {
+    changeSession(undefined);
+    setRefused({ user: old.user, reason: whyRefused(old) });
+  }
+
+  if (!session) return <SignIn refused={refused} onSignIn={changeSession} />;
+  return <Workspace session={session} onSignOut={onSignOut} onRefused={onRefused} />;
 }
 
 const root = document.getElementById("root");
 if (!root) throw new Error("the page has no #root");
+
+ignoreRepeats();
+keepFocus();
 
 createRoot(root).render(
   <StrictMode>

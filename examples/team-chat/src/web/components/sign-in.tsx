@@ -1,29 +1,42 @@
 import type { ReactNode } from "react";
 import type { Session } from "../../shared.js";
+import { requestSession } from "../session.js";
+import { focusOnMount } from "./focus.js";
 import { Form } from "./form.js";
 
-export function SignIn({ onSignIn }: { onSignIn(session: Session): void }): ReactNode {
-  async function signIn(values: Record<string, string>): Promise<void> {
-    const body = new URLSearchParams(values);
-    const response = await fetch("/session", { method: "POST", body });
-    if (response.status === 401) throw new Error("That password is wrong.");
-    if (!response.ok) throw new Error("The server isn't available.");
+type Props = {
+  /** Who has just been signed out by the server, and why. */
+  refused: { user: string; reason: string } | undefined;
+  onSignIn(session: Session): void;
+};
 
-    onSignIn(await response.json());
-  }
+export function SignIn({ refused, onSignIn }: Props): ReactNode {
+  // The user may be in the middle of a message, which must not end up in a field.
+  const messageRef = refused && focusOnMount;
+  const nameRef = refused ? undefined : focusOnMount;
 
   return (
     <main className="sign-in">
       <h1>Team chat</h1>
-      <p>Your first sign-in creates the account.</p>
-      <Form onSubmit={signIn}>
+      <p ref={messageRef} role={refused && "alert"} tabIndex={-1}>
+        {refused
+          ? `${refused.reason} Sign in again to get back to your drafts and unsent messages.`
+          : "Your first sign-in creates the account."}
+      </p>
+      <Form onSubmit={(values) => requestSession(values).then(onSignIn)}>
         <label>
           Name (letters and digits)
-          <input name="name" required pattern="[A-Za-z0-9]{1,20}" />
+          <input
+            ref={nameRef}
+            name="name"
+            autoComplete="username"
+            defaultValue={refused?.user}
+            required
+          />
         </label>
         <label>
           Password (at least 8 characters)
-          <input name="password" type="password" required minLength={8} />
+          <input name="password" type="password" autoComplete="current-password" required />
         </label>
         <button type="submit">Sign in</button>
       </Form>

@@ -1,92 +1,82 @@
 import { type ReactNode, useEffect, useState } from "react";
 import { useChannel, useClient, useConnectionError, usePresence } from "simurgh/react";
 import type { App } from "../../setup/server.js";
-import { type Session, unreadMax } from "../../shared.js";
+import type { Session } from "../../shared.js";
+import { openChat, useOpenChatId } from "../address.js";
+import { prefixOf, useHasUnsaved } from "../storage.js";
 import { useChats } from "../use-chats.js";
 import { useSending } from "../use-sending.js";
-import { Composer } from "./composer.js";
-import { Form } from "./form.js";
-import { Members } from "./members.js";
-import { Messages } from "./messages.js";
+import { ChatList } from "./chat-list.js";
+import { ChatView } from "./chat-view.js";
+import { MissingChat } from "./missing-chat.js";
+import { NewChat } from "./new-chat.js";
 
-type Props = { session: Session; onSignOut(): void };
+/** How long a form waits for the server before it reports a problem. */
+const timeoutMs = 15_000;
+
+type Props = { session: Session; onSignOut(): void; onRefused(session: Session): void };
 
 /** The list of chats, and the one that is open. */
-export function Workspace({ session: { user, token }, onSignOut }: Props): ReactNode {
+export function Workspace({ session, onSignOut, onRefused }: Props): ReactNode {
+  const { user, token } = session;
   const client = useClient<App>("/socket", { token: () => token });
-  const inbox = useChannel(client, `inbox:${user}`);
+  const inbox = useChannel(client, `inbox:${user}`, {}, { timeoutMs });
   const online = usePresence(useChannel(client, "online")).map(({ key }) => key);
   const { chats, reload } = useChats(inbox);
-  const sending = useSending(inbox);
-
-  const [openId, setOpenId] = useState<string>();
-  const chat = chats?.find(({ id }) => id === openId);
+  const sending = useSending(inbox, user);
+  const hasUnsaved = useHasUnsaved(prefixOf(user));
 
   const isRefused = useConnectionError(client)?.isRefused;
   useEffect(() => {
-    if (isRefused) onSignOut();
-  }, [isRefused, onSignOut]);
+    if (isRefused) onRefused(session);
+  }, [isRefused, onRefused, session]);
 
-  async function createChat({ title = "" }: Record<string, string>): Promise<void> {
-    const chatId = crypto.randomUUID();
-    await inbox.push("create_chat", { chatId, title });
-    setOpenId(chatId);
+  const openId = useOpenChatId();
+  const chat = chats?.find(({ id }) => id === openId);
+
+  // A new chat opens before the list has it.
+  const [createdId, setCreatedId] = useState<string>();
+  function onCreated(chatId: string): void {
+    setCreatedId(chatId);
+    openChat(chatId);
+  }
+
+  function content(): ReactNode {
+    if (chat) {
+      const props = { client, inbox, chat, user, sending, online, reload };
+      return <ChatView key={chat.id} {...props} />;
+    }
+    if (openId === undefined)
+      return <p className="hint">Open a chat, or create one and add your team.</p>;
+
+    const isLoading = !chats || openId === createdId;
+    return (
+      <MissingChat chatId={openId} user={user} sending={sending} isLoading={isLoading} />
+    );
   }
 
   return (
-    <div className={chat ? "workspace with-chat" : "workspace"}>
+    <div className={openId ? "workspace with-chat" : "workspace"}>
       <header>
         <h1>Team chat</h1>
         <p role="status">{inbox.status === "joined" ? user : "Connecting…"}</p>
         <button type="button" onClick={onSignOut}>
           Sign out
         </button>
+        {hasUnsaved && (
+          <p role="alert">
+            This browser's storage is full or blocked. Keep this tab open until your text is
+            sent.
+          </p>
+        )}
       </header>
 
-      <nav aria-label="Chats">
-        {chats?.map(({ id, title, unread }) => (
-          <button
-            key={id}
-            type="button"
-            aria-current={id === openId}
-            onClick={() => setOpenId(id)}
-          >
-            <span>{title}</span>
-            {sending.unsent.some((one) => one.chatId === id && one.problem) && (
-              <small>not sent</small>
-            )}
-            {unread > 0 && <b>{unread < unreadMax ? unread : `${unreadMax - 1}+`}</b>}
-          </button>
-        ))}
-        <Form onSubmit={createChat}>
-          <input
-            name="title"
-            aria-label="New chat"
-            placeholder="New chat"
-            required
-            maxLength={60}
-          />
-          <button type="submit">Create</button>
-        </Form>
+      <nav aria-label="Chats" tabIndex={-1}>
+        <NewChat inbox={inbox} onCreated={onCreated} />
+        {chats && <ChatList chats={chats} openId={openId} user={user} sending={sending} />}
       </nav>
 
-      {chat ? (
-        <main key={chat.id}>
-          <header>
-            <button type="button" onClick={() => setOpenId(undefined)}>
-              Close
-            </button>
-            <h2>{chat.title}</h2>
-          </header>
-          <Members inbox={inbox} chat={chat} user={user} online={online} reload={reload} />
-          <Messages inbox={inbox} chat={chat} user={user} sending={sending} />
-          <Composer client={client} chatId={chat.id} user={user} sending={sending} />
-        </main>
-      ) : (
-        <main>
-          <p className="hint">Open a chat, or create one and add your team.</p>
-        </main>
-      )}
+      <main tabIndex={-1}>{content()}</main>
     </div>
   );
 }

@@ -1,0 +1,19 @@
+import type { ReactNode } from "react";
+import { openChat } from "../address.js";
+import { focusOnMount } from "./focus.js";
+
+type Props = { title: string; children?: ReactNode };
+
+export function ChatHeader({ title, children }: Props): ReactNode {
+  return (
+    <header>
+      <button type="button" onClick={() => openChat(undefined)}>
+        Close
+      </button>
+      <h2 ref={focusOnMount} tabIndex={-1}>
+        {title}
+      </h2>
+      {children}
+    </header>
+  );
+}

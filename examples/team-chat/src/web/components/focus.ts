@@ -1,0 +1,4 @@
+/** As a `ref`, focuses an element when it appears. */
+export function focusOnMount(element: HTMLElement | null): void {
+  element?.focus();
+}
