@@ -162,10 +162,12 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat on PostgreS
     // An inbox is in order, so the secret would have come before this message.
     await ada.open("Lunch");
     await ada.say("Pizza?");
-    await expect.poll(() => grace.unread(), soon).toEqual({ Lunch: "3" });
+    await expect.poll(() => grace.unread(), soon).toEqual({ Lunch: "3", "Former chat": "0" });
     await expect.poll(() => grace.frames.join(), soon).toContain("Pizza?");
     expect(grace.frames.join()).not.toContain("A secret");
-    expect(await grace.messages()).toEqual([]);
+
+    // Only her draft is left.
+    expect(await grace.messages()).toEqual(["unsent: Great, I'll tell them"]);
     await expectAccessible(grace);
   }, 120_000);
 

@@ -60,7 +60,7 @@ function withPointer(first: Press, second: Press): Gesture {
 
 export const gestures: Record<string, Gesture> = {
   "a double click": withPointer({ agoMs: 200, clickCount: 1 }, { agoMs: 0, clickCount: 2 }),
-  // Chromium doesn't count taps that are this far apart as a double tap, and other browsers never do.
+  // The taps are slow, so that the page can't rely on the browser's count.
   "a double tap": withPointer({ agoMs: 450 }, { agoMs: 0 }),
   "an impatient click": withPointer({ agoMs: 2_000, clickCount: 1 }, { agoMs: 0, clickCount: 1 }),
 

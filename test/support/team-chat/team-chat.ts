@@ -69,7 +69,7 @@ export interface SharedTeamChat {
  */
 export function useTeamChat(): SharedTeamChat {
   const shared = { folder: "", env: {}, port: 0, start, stop: async () => {} };
-  let postgres: PostgresServer | undefined;
+  let postgres: Awaited<ReturnType<typeof startPostgres>> | undefined;
 
   async function start(): Promise<void> {
     const onEnd = (end: () => Promise<void>) => Object.assign(shared, { stop: end });
