@@ -1,8 +1,35 @@
-/** How the search of the site ranks the sections of the pages. */
+/**
+ * How the search of the site reads a query and ranks the sections of the pages. VitePress sends each function to the browser as text, so
+ * none may use anything outside of itself.
+ */
+
+/**
+ * Turns a query into the words to look for. Each also finds the words that start with it.
+ *
+ * @param {string} query
+ */
+const tokenize = (query) => {
+  /** @type {[RegExp, string][]} What readers call things, and what the manual calls them. */
+  const synonyms = [
+    [/\b(?:sign|log)(?:g?ing)?[ -]?(in|out)\b/gi, "sign $1"],
+    [/\bget(?:ting)? started\b/gi, "quickstart"],
+    [/\bk8s\b/gi, "kubernetes"],
+  ];
+  // Nearly every section has these, so the longest would win.
+  const filler = /^(a|an|the|how|what|to|do|does|can|i|my|is|are)$/i;
+  // Without it, "deployment" finds every form of "deploy". Shorter stems would find other words, and `onPending` is a name.
+  const ending = /(?<=^[A-Z]?[a-z]{5,})(ments?|ing)$/;
+
+  const reworded = synonyms.reduce((text, [theirs, ours]) => text.replaceAll(theirs, ours), query);
+  const words = reworded.split(/[\s\p{P}]+/u).filter((word) => word !== "");
+  const meaningful = words.filter((word) => !filler.test(word));
+
+  return (meaningful.length > 0 ? meaningful : words).map((word) => word.replace(ending, ""));
+};
 
 /**
  * How much a section counts: the beginning of a page more than its other sections, and pages about the inside of Simurgh less than
- * those for its users. It runs in the browser, so it must not use anything outside of it.
+ * those for its users.
  *
  * @param {string} id the address of the section, such as `/channels#joins`
  * @param {string} _term
@@ -21,4 +48,5 @@ export const searchOptions = {
   prefix: true,
   boost: { title: 4, text: 2, titles: 1 },
   boostDocument,
+  tokenize,
 };

@@ -19,6 +19,19 @@ const sections = readSections(readFileSync(join(docs, "README.md"), "utf8"));
 const opened = sections.flatMap(({ items }) => (isThorough ? items : items.slice(0, 1)));
 const paths = ["", ...opened.map(({ link }) => link.replace(/\.md$/, ""))];
 
+const queriesByPage = {
+  "/deploy": ["how to deploy", "deployment", "deploying"],
+  "/guides/sign-in": ["log in", "signin", "Login"],
+  "/auth": ["logout"],
+  "/start": ["getting started"],
+  "/testing": ["how do I test a channel"],
+  "/guides/scaling": ["how to scale"],
+  "/guides/kubernetes": ["k8s"],
+  "/guides/platforms": ["hosting"],
+  "/limits": ["rate limiting"],
+  "/reference/frameworks": ["useChannel"],
+};
+
 async function npm(...args: string[]): Promise<void> {
   const { code, stdout, stderr } = await runIn(docs, "npm", args);
   expect(code, stdout + stderr).toBe(0);
@@ -59,6 +72,24 @@ describe.skipIf(chromium.missing)("the site of the manual", () => {
         links.filter((link) => link.scrollWidth > link.clientWidth).map((link) => link.textContent),
       );
     expect(cutOff).toEqual([]);
+    expect(problems).toEqual([]);
+    await page.close();
+  });
+
+  test("finds the page for a query first", async () => {
+    const { page, problems } = await browser.open("http://localhost/start");
+    await page.waitForFunction("document.querySelector('#app').__vue_app__");
+    await page.getByRole("button", { name: "Search" }).click();
+    const firstResult = page.locator(".VPLocalSearchBox a.result").first();
+
+    for (const [path, queries] of Object.entries(queriesByPage)) {
+      for (const query of queries) {
+        await page.fill("#localsearch-input", "");
+        await firstResult.waitFor({ state: "detached" });
+        await page.fill("#localsearch-input", query);
+        expect.soft((await firstResult.getAttribute("href"))?.split("#")[0], query).toBe(path);
+      }
+    }
     expect(problems).toEqual([]);
     await page.close();
   });
