@@ -132,6 +132,7 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     const bodies = await tab.bodies();
     expect(bodies).toHaveLength(500);
     expect(bodies[0]).toBe("line 121");
+    expect([await tab.page.isVisible("#kept"), await tab.page.isVisible("#latest")]).toEqual([false, true]);
   });
 
   test("shows earlier messages after a reload and in a second tab", async () => {

@@ -31,6 +31,11 @@ export class ChatPage {
     await this.page.press("#body", "Enter");
   }
 
+  async enter(chatName: string): Promise<void> {
+    await this.page.fill("#chat-input", chatName);
+    await this.page.press("#chat-input", "Enter");
+  }
+
   /** Bodies of the messages on the page, oldest first. */
   bodies(selector = ".message"): Promise<string[]> {
     return this.page.locator(`${selector} .body`).allTextContents();

@@ -1,9 +1,10 @@
-import { ChannelError } from "simurgh/client";
-import type { ChatMessage } from "../chat.js";
+import type { HistoryEvent } from "simurgh/client";
 import { topicPrefix } from "../limits.js";
 import type { Connection } from "./connection.js";
 import { thisDevice } from "./device.js";
-import { isOwn, rememberOwn } from "./memory.js";
+import { isOwn } from "./memory.js";
+import { type Message, readMessage } from "./message.js";
+import { Outbox } from "./outbox.js";
 import { People, type Person } from "./people.js";
 
 const channelOf = ({ client }: Connection, name: string) => client.channel(`${topicPrefix}${name}`);
@@ -13,64 +14,61 @@ type Channel = ReturnType<typeof channelOf>;
 export type Welcome = NonNullable<Channel["reply"]>;
 
 /** A message in the list of a chat. */
-export interface MessageEntry {
+export interface MessageEntry extends Message {
   readonly kind: "message";
-  readonly id: string;
   readonly own: boolean;
-  /** Whether it was sent before the page was loaded. */
+  /** Whether it was sent before this tab entered the chat. */
   readonly old: boolean;
-  readonly name: string;
-  readonly body: string;
-  /** The local time until the server has answered. */
-  at: Date;
-  /** Undefined until the server has answered. */
-  node: string | undefined;
-  status: "pending" | "sent" | "failed";
-  /** The reason of the failure. */
-  fault: string | undefined;
 }
 
 /** A message of the page itself. */
 export interface NoteEntry {
   readonly kind: "note";
-  readonly id: string;
   readonly text: string;
-  readonly at: Date;
+  readonly at: Date | undefined;
 }
 
 /** A line in the list of a chat. */
 export type Entry = MessageEntry | NoteEntry;
 
+/** Which of the messages that the server keeps are in the list. */
+export type Extent = "unknown" | "all" | "latest";
+
 /** The events of a chat. */
 export interface ChatListener {
   entered(chat: Chat, welcome: Welcome): void;
   added(chat: Chat, entry: Entry): void;
-  changed(chat: Chat, entry: Entry): void;
-  dropped(chat: Chat, entry: Entry): void;
-  /** The number of earlier messages is known. */
+  /** The oldest entry was removed. */
+  dropped(chat: Chat): void;
+  /** `extent` is known. */
   loaded(chat: Chat): void;
+  outbox(chat: Chat): void;
   /** The people in the chat, or their typing state, have changed. */
   people(chat: Chat): void;
 }
 
-/** Maximum number of lines. The oldest are removed. */
+/** Maximum number of lines, which have up to about 17 KB each. The oldest are removed. */
 const entriesMax = 500;
-/** The page starts with the latest 50 messages. */
-const since = "-50";
+/** The page starts with this many earlier messages. */
+const loadedMax = 50;
 
-/** A chat that the page has joined. */
+/** A chat that the page has joined. Its messages are in the server's order, which is the same for all tabs. */
 export class Chat {
   readonly name: string;
   /** Number of unread messages. */
   unread = 0;
+  /** Whether the user has left, and the chat stays joined only to send its waiting messages. */
+  isLeaving = false;
   readonly people: People;
+  readonly outbox: Outbox;
   readonly #listener: ChatListener;
   readonly #channel: Channel;
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries: Entry[] = [];
+  #extent: Extent = "unknown";
+  /** How many messages from before the first join are still to come. */
+  #oldLeft = 0;
   #myName: string | undefined;
   #node: string | undefined;
-  /** Messages still to come that were sent before the page was loaded. Undefined before the first join. */
-  #oldCount: number | undefined;
 
   /** Joins the chat, as `myName()` or as a guest. */
   constructor(
@@ -83,17 +81,18 @@ export class Chat {
     this.#listener = listener;
     this.#channel = channelOf(connection, name);
     this.people = new People(this.#channel, () => listener.people(this));
-    this.#channel.on("new_msg", (message) => this.#received(message));
-    this.#channel.on("history", ({ recovered, count }) => {
-      if (this.#oldCount === undefined) {
-        this.#oldCount = count;
-        this.#listener.loaded(this);
-      }
-      if (!recovered) this.note("Some messages may be missing here.");
-    });
+    this.outbox = new Outbox(
+      (message) => this.#channel.push("new_msg", message, { timeoutMs: Infinity }),
+      () => listener.outbox(this),
+    );
+
+    this.#channel.on("new_msg", (payload) => this.#received(payload));
+    this.#channel.onHistory((history) => this.#resumed(history));
     this.#channel.onStatus(() => this.#statusChanged());
     // A refusal is shown in the chat.
-    this.#channel.join(() => ({ name: myName(), device: thisDevice, since })).catch(() => {});
+    this.#channel
+      .join(() => ({ name: myName(), device: thisDevice, since: `-${loadedMax}` }))
+      .catch(() => {});
   }
 
   /** The name of this client in the chat. */
@@ -113,41 +112,19 @@ export class Chat {
     ];
   }
 
-  /** Whether nothing was said. Undefined: not known yet. */
-  get isQuiet(): boolean | undefined {
-    return this.#oldCount === undefined ? undefined : this.#entries.size === 0 && this.#oldCount <= 0;
-  }
-
   /** The oldest first. */
-  get entries(): Iterable<Entry> {
-    return this.#entries.values();
+  get entries(): readonly Entry[] {
+    return this.#entries;
   }
 
-  /** Sends a message. Without a connection it is sent later. */
-  send(body: string): void {
-    const entry: MessageEntry = {
-      kind: "message",
-      id: makeId(),
-      own: true,
-      old: false,
-      name: this.#myName ?? "",
-      body,
-      at: new Date(),
-      node: undefined,
-      status: "pending",
-      fault: undefined,
-    };
-    rememberOwn(entry.id);
-    this.#add(entry);
-    void this.#push(entry);
+  get extent(): Extent {
+    return this.#extent;
   }
 
-  /** Sends a failed message again. */
-  retry(entry: MessageEntry): void {
-    entry.status = "pending";
-    entry.fault = undefined;
-    this.#listener.changed(this, entry);
-    void this.#push(entry);
+  /** Whether the chat is known to be empty. */
+  get isQuiet(): boolean {
+    const lines = this.#oldLeft + this.#entries.length + this.outbox.messages.length;
+    return this.#extent === "all" && lines === 0;
   }
 
   /** Changes the name. */
@@ -169,31 +146,12 @@ export class Chat {
 
   /** Adds a message of the page. */
   note(text: string): void {
-    this.#add({ kind: "note", id: makeId(), text, at: new Date() });
+    this.#add({ kind: "note", text, at: new Date() });
   }
 
   leave(): void {
     this.#channel.leave();
     this.people.end();
-  }
-
-  async #push(entry: MessageEntry): Promise<void> {
-    try {
-      await this.#channel.push("new_msg", { id: entry.id, body: entry.body });
-      if (entry.status === "pending") this.#settle(entry);
-    } catch (error) {
-      if (entry.status !== "pending") return;
-      if (!(error instanceof ChannelError)) return this.#settle(entry, "you are not in the chat");
-      // Clients show a message with the same id once.
-      if (error.status === "timeout") return this.#push(entry);
-      this.#settle(entry, error.issues[0]?.message ?? error.reason ?? "refused");
-    }
-  }
-
-  #settle(entry: MessageEntry, fault?: string): void {
-    entry.status = fault === undefined ? "sent" : "failed";
-    entry.fault = fault;
-    this.#listener.changed(this, entry);
   }
 
   #statusChanged(): void {
@@ -208,39 +166,52 @@ export class Chat {
     this.#listener.entered(this, welcome);
   }
 
-  #received(message: ChatMessage): void {
-    const old = this.#oldCount !== undefined && this.#oldCount-- > 0;
-    const known = this.#entries.get(message.id);
-    if (known === undefined) {
-      this.#add({
-        ...message,
-        kind: "message",
-        own: isOwn(message.id),
-        old,
-        at: new Date(message.at),
-        status: "sent",
-        fault: undefined,
-      });
-    } else if (known.kind === "message" && known.own && known.node === undefined) {
-      known.at = new Date(message.at);
-      known.node = message.node;
-      this.#settle(known);
+  /** After each join, `count` earlier messages follow. */
+  #resumed({ recovered, count }: HistoryEvent): void {
+    if (this.#extent === "unknown") {
+      this.#extent = recovered && count < loadedMax ? "all" : "latest";
+      this.#oldLeft = count;
+      this.#listener.loaded(this);
     }
+    if (recovered) return;
+
+    this.note("Some messages may be missing here.");
+    this.outbox.removeAccepted();
+  }
+
+  #received(payload: unknown): void {
+    const old = this.#oldLeft > 0;
+    if (old) this.#oldLeft -= 1;
+
+    const message = readMessage(payload);
+    if (message === undefined) this.#add({ kind: "note", text: "A message had no text.", at: undefined });
+    else this.#addMessage(message, old);
+  }
+
+  #addMessage(message: Message, old: boolean): void {
+    const { id, body } = message;
+    if (id === undefined) {
+      this.#add({ ...message, kind: "message", own: false, old });
+      return;
+    }
+
+    // Senders choose the ids, so a known one with another text is someone else's message.
+    const withSameId = this.#entries
+      .filter((entry) => entry.kind === "message")
+      .filter((one) => one.id === id);
+    const isRepeat = withSameId.some((one) => one.body === body);
+    if (!isRepeat) this.#add({ ...message, kind: "message", own: isOwn(id) && withSameId.length === 0, old });
+    this.outbox.remove(id);
   }
 
   #add(entry: Entry): void {
-    this.#entries.set(entry.id, entry);
-    this.#listener.added(this, entry);
-    for (const [id, oldest] of this.#entries) {
-      if (this.#entries.size <= entriesMax) return;
-      this.#entries.delete(id);
-      this.#listener.dropped(this, oldest);
+    if (this.#entries.length === entriesMax) {
+      this.#entries.shift();
+      this.#extent = "latest";
+      this.#listener.dropped(this);
     }
-  }
-}
 
-/** `crypto.randomUUID` exists only on secure origins. */
-function makeId(): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(16));
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+    this.#entries.push(entry);
+    this.#listener.added(this, entry);
+  }
 }

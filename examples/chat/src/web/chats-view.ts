@@ -1,5 +1,5 @@
 import type { Chat } from "./chat.js";
-import { find, make } from "./dom.js";
+import { button, find, make } from "./dom.js";
 import { hereText, numberText } from "./people-view.js";
 
 /** The actions for chats. */
@@ -37,10 +37,12 @@ export class ChatsView {
 
   /** Shows all chats. The first one cannot be left. */
   show(chats: readonly Chat[], current: Chat): void {
-    const focused = document.activeElement?.id;
+    const focused = this.#list.contains(document.activeElement) ? document.activeElement?.id : undefined;
     this.#title.replaceChildren(make("span", { className: "hash", textContent: "#" }), current.name);
     this.#list.replaceChildren(...chats.map((chat, index) => this.#item(chat, chat === current, index > 0)));
-    if (focused?.startsWith("chat:")) document.getElementById(focused)?.focus();
+    if (focused !== undefined)
+      (document.getElementById(focused) ?? document.getElementById(openId(current)))?.focus();
+
     const unread = chats.reduce((sum, chat) => sum + chat.unread, 0);
     const unreadElsewhere = unread - current.unread;
     this.#elsewhere.hidden = unreadElsewhere === 0;
@@ -50,8 +52,15 @@ export class ChatsView {
   #item(chat: Chat, isCurrent: boolean, mayLeave: boolean): HTMLLIElement {
     const hash = make("span", { className: "hash", textContent: "#" });
     const label = make("span", { className: "chat-name", textContent: chat.name });
-    const open = make("button", { type: "button", className: "chat", id: `chat:${chat.name}` }, hash, label);
+    const open = button({ className: "chat", id: openId(chat) }, () => this.#actions.open(chat.name));
+    open.append(hash, label);
     if (isCurrent) open.setAttribute("aria-current", "true");
+    if (chat.isLeaving) {
+      const waiting = `leaving, ${numberText(chat.outbox.count("waiting"))} to send`;
+      open.append(make("span", { className: "leaving", textContent: waiting }));
+      return make("li", {}, open);
+    }
+
     const here = make("span", { className: "here", id: hereId(chat) });
     fillHere(here, chat);
     open.append(here);
@@ -60,18 +69,17 @@ export class ChatsView {
       const unseen = make("span", { className: "unseen", textContent: " unread" });
       open.append(make("span", { className: "count", textContent: count }), unseen);
     }
-    open.addEventListener("click", () => this.#actions.open(chat.name));
+
     const item = make("li", {}, open);
     if (mayLeave) {
-      const leave = make("button", { type: "button", className: "quiet leave", textContent: "✕" });
-      leave.setAttribute("aria-label", `Leave ${chat.name}`);
-      leave.addEventListener("click", () => this.#actions.leave(chat.name));
-      item.append(leave);
+      const look = { className: "quiet leave", textContent: "✕", ariaLabel: `Leave ${chat.name}` };
+      item.append(button({ ...look, id: `leave:${chat.name}` }, () => this.#actions.leave(chat.name)));
     }
     return item;
   }
 }
 
+const openId = (chat: Chat): string => `chat:${chat.name}`;
 const hereId = (chat: Chat): string => `here:${chat.name}`;
 
 function fillHere(mark: HTMLElement, chat: Chat): void {

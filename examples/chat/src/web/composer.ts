@@ -4,12 +4,15 @@ import { find } from "./dom.js";
 /** The counter is visible below this number of remaining characters. */
 const counterFrom = bodyCharsMax - 400;
 
-/** The input field for messages. */
+/** The input field for messages. Each chat has its own draft. */
 export class Composer {
   readonly #form = find("composer", HTMLFormElement);
   readonly #body = find("body", HTMLTextAreaElement);
   readonly #send = find("send", HTMLButtonElement);
   readonly #counter = find("counter", HTMLElement);
+  /** The unsent texts of the other chats, by the chat's name. */
+  readonly #drafts = new Map<string, string>();
+  #chat: string | undefined;
 
   /** `send` is called with each valid message, `wrote` after each change of the text. */
   constructor(send: (body: string) => void, wrote: (isEmpty: boolean) => void) {
@@ -33,6 +36,16 @@ export class Composer {
       wrote(true);
       send(body);
     });
+    this.#update();
+  }
+
+  /** Puts the draft aside, and shows that of another chat. */
+  show(chat: string): void {
+    if (this.#chat !== undefined && this.#body.value !== "") this.#drafts.set(this.#chat, this.#body.value);
+
+    this.#chat = chat;
+    this.#body.value = this.#drafts.get(chat) ?? "";
+    this.#drafts.delete(chat);
     this.#update();
   }
 

@@ -12,6 +12,15 @@ export function make<K extends keyof HTMLElementTagNameMap>(
   return element;
 }
 
+/** Creates a button that ignores the second click of a double click, because another row may have moved under the pointer by then. */
+export function button(properties: Partial<HTMLButtonElement>, clicked: () => void): HTMLButtonElement {
+  const element = make("button", { type: "button", ...properties });
+  element.addEventListener("click", ({ detail }) => {
+    if (detail <= 1) clicked();
+  });
+  return element;
+}
+
 /** Returns the element with an id. Throws if it has another type. */
 export function find<T extends HTMLElement>(id: string, kind: new () => T): T {
   const element = document.getElementById(id);

@@ -28,16 +28,21 @@ const session = new Session(() => chosenName ?? guestName);
 const connection = new Connection("/socket", () => session.sign(), connectionChanged);
 /** On a narrow screen, it opens over the messages. */
 const panel = find("panel", HTMLElement);
-const messages = new MessagesView((entry) => current.retry(entry));
+const messages = new MessagesView({
+  retry: (message) => void current.outbox.send(message),
+  hide: (message) => current.outbox.remove(message.id),
+});
 const status = new StatusView(() => current.killNode());
 const chatsView = new ChatsView({ open, leave });
 const peopleView = new PeopleView();
 const announcer = new Announcer();
 const typing = new TypingTeller((isTyping) => current.type(isTyping));
-const composer = new Composer(
-  (body) => current.send(body),
-  (isEmpty) => typing.wrote(isEmpty),
-);
+const composer = new Composer(send, (isEmpty) => typing.wrote(isEmpty));
+
+function send(body: string): void {
+  current.outbox.add(body);
+  messages.toEnd();
+}
 
 function enter(name: string): Chat {
   const chat = new Chat(name, connection, () => chosenName ?? guestName, {
@@ -47,20 +52,21 @@ function enter(name: string): Chat {
       connection.entered(welcome);
     },
     added(chat, entry) {
-      if (chat === current) messages.added(entry);
-      if (isNews(entry) && (chat !== current || document.hidden)) {
+      if (chat === current) messages.added(chat, entry);
+      if (isNews(entry) && !chat.isLeaving && (chat !== current || document.hidden)) {
         chat.unread += 1;
-        chatsView.show([...chats.values()], current);
+        showChats();
       }
     },
-    changed(chat, entry) {
-      if (chat === current) messages.changed(entry);
+    outbox(chat) {
+      if (chat === current) messages.showOutbox(chat);
+      if (chat.isLeaving) continueLeaving(chat);
     },
-    dropped(chat, entry) {
-      if (chat === current) messages.dropped(entry);
+    dropped(chat) {
+      if (chat === current) messages.dropped();
     },
     loaded(chat) {
-      if (chat === current) messages.loaded(chat);
+      if (chat === current) messages.showStart(chat);
     },
     people(chat) {
       chatsView.showPeople(chat);
@@ -68,8 +74,16 @@ function enter(name: string): Chat {
     },
   });
   chats.set(name, chat);
-  rememberChats([...chats.keys()]);
   return chat;
+}
+
+function showChats(): void {
+  chatsView.show([...chats.values()], current);
+}
+
+function saveChats(): void {
+  const staying = [...chats.values()].filter((chat) => !chat.isLeaving);
+  rememberChats(staying.map((chat) => chat.name));
 }
 
 function showPeople(): void {
@@ -82,12 +96,17 @@ function open(name: string): void {
   typing.stop();
   current = chats.get(name) ?? enter(name);
   current.unread = 0;
+  current.isLeaving = false;
+  saveChats();
+
   const hash = `#${encodeURIComponent(name)}`;
   if (location.hash === "") history.replaceState(null, "", hash);
   else if (location.hash !== hash) history.pushState(null, "", hash);
+
+  showChats();
+  composer.show(name);
   messages.show(current);
   showPeople();
-  chatsView.show([...chats.values()], current);
   panel.hidePopover();
   composer.focus();
 }
@@ -95,11 +114,24 @@ function open(name: string): void {
 function leave(name: string): void {
   const chat = chats.get(name);
   if (chat === undefined) return;
-  chat.leave();
-  chats.delete(name);
-  rememberChats([...chats.keys()]);
+
   if (chat === current) open(firstChat);
-  else chatsView.show([...chats.values()], current);
+  chat.isLeaving = true;
+  continueLeaving(chat);
+}
+
+/** Leaves a chat once its messages are sent. If one has failed, the chat stays, marked as unread, until the user has decided. */
+function continueLeaving(chat: Chat): void {
+  if (chat.outbox.count("failed") > 0) {
+    chat.isLeaving = false;
+    chat.unread ||= 1;
+  } else if (chat.outbox.count("waiting") === 0) {
+    chat.leave();
+    chats.delete(chat.name);
+  }
+
+  saveChats();
+  showChats();
 }
 
 function connectionChanged(reconnect?: Reconnect): void {
@@ -159,7 +191,7 @@ document.addEventListener("visibilitychange", () => {
   if (document.hidden) return typing.stop();
   if (current.unread === 0) return;
   current.unread = 0;
-  chatsView.show([...chats.values()], current);
+  showChats();
 });
 
 let current = enter(firstChat);

@@ -38,13 +38,13 @@ export function rememberChats(names: readonly string[]): void {
   attempt(() => sessionStorage.setItem(chatsKey, JSON.stringify(names)));
 }
 
-const own = new Set(recallTexts(ownKey));
+let own = recallTexts(ownKey);
 
 /** Whether this tab has sent a message, also before it was loaded again. */
-export const isOwn = (id: string) => own.has(id);
+export const isOwn = (id: string) => own.includes(id);
 
 /** Stores the id of a message of this tab for its next load. */
 export function rememberOwn(id: string): void {
-  own.add(id);
-  attempt(() => sessionStorage.setItem(ownKey, JSON.stringify([...own].slice(-ownMax))));
+  own = [...own, id].slice(-ownMax);
+  attempt(() => sessionStorage.setItem(ownKey, JSON.stringify(own)));
 }

@@ -99,8 +99,7 @@ const svg = "http://www.w3.org/2000/svg";
 
 /** An icon with a text for screen readers. */
 function deviceIcon(device: Device): Node[] {
-  // Another client can send any value.
-  const { words, path } = deviceShapes[device] ?? deviceShapes.desktop;
+  const { words, path } = deviceShapes[device];
   const icon = document.createElementNS(svg, "svg");
   icon.setAttribute("class", "device");
   icon.setAttribute("viewBox", "0 0 16 16");

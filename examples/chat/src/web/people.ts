@@ -1,5 +1,7 @@
 import { type PresenceList, presenceList } from "simurgh/client";
+import { nameCharsMax } from "../limits.js";
 import type { Device, SessionMeta } from "../people.js";
+import { labelCharsMax, readText } from "./message.js";
 
 /** A person in a chat, with all sessions of that name. */
 export interface Person {
@@ -16,6 +18,9 @@ export interface Person {
   readonly away: boolean;
 }
 
+/** The dashboard or the HTTP API can also send presence events, with any values. */
+type UncheckedMeta = { readonly [Field in keyof SessionMeta]?: unknown };
+
 /**
  * After a node dies or is replaced, its people reconnect to other nodes. People who return within this time are not
  * removed from the list.
@@ -24,7 +29,7 @@ const awayMsMax = 2_000;
 
 /** The people in one chat. Hides short absences. */
 export class People {
-  readonly #presence: PresenceList<SessionMeta>;
+  readonly #presence: PresenceList<UncheckedMeta>;
   readonly #changed: () => void;
   readonly #away = new Map<string, { readonly person: Person; readonly timer: number }>();
   #present = new Map<string, Person>();
@@ -43,13 +48,18 @@ export class People {
    * the page again, or changes the name, is one.
    */
   get count(): number {
-    const { count } = this.#presence;
+    const count = this.#presentCount;
     return Math.max(count, Math.min(this.#countBefore, count + this.#away.size));
   }
 
   /** Whether the list has all names. */
   get isComplete(): boolean {
-    return this.#presence.count === this.#presence.entries.length;
+    return this.#presentCount === this.#presence.entries.length;
+  }
+
+  get #presentCount(): number {
+    const { count, entries } = this.#presence;
+    return Number.isSafeInteger(count) ? Math.max(count, entries.length) : entries.length;
   }
 
   /** The people with names, unsorted. */
@@ -89,13 +99,16 @@ export class People {
     this.#changed();
   }
 
-  #person(name: string, metas: readonly SessionMeta[]): Person {
+  #person(key: string, metas: readonly UncheckedMeta[]): Person {
+    const nodes = metas.flatMap(({ node }) => readText(node, labelCharsMax) ?? []);
+    const devices = metas.map(({ device }): Device => (device === "phone" ? device : "desktop"));
+
     return {
-      name,
+      name: readText(key, nameCharsMax) ?? "",
       sessions: metas.length,
-      since: metas.map(({ at }) => at),
-      nodes: [...new Set(metas.map(({ node }) => String(node)))].sort(),
-      devices: [...new Set(metas.map(({ device }) => device))].sort(),
+      since: metas.flatMap(({ at }) => readText(at, labelCharsMax) ?? []),
+      nodes: [...new Set(nodes)].sort(),
+      devices: [...new Set(devices)].sort(),
       typing: metas.some(({ typing }) => typing === true),
       away: false,
     };

@@ -3,12 +3,32 @@ import { find, make } from "./dom.js";
 import { numberText } from "./people-view.js";
 
 const choices = ["Tea", "Coffee", "Juice"] as const;
+/** A vote is usually counted within this time, and then needs no notice. */
+const noticeAfterMs = 300;
 
 /** Joins the poll, and shows its votes as they change. */
 export function showPoll({ client }: Connection): void {
   const section = find("poll", HTMLElement);
   const status = find("poll-status", HTMLElement);
-  const poll = client.channel("poll");
+  const waiting = find("poll-waiting", HTMLElement);
+  const poll = client.channel("poll", { timeoutMs: Infinity });
+  let noticeTimer: number | undefined;
+
+  function showWaiting(): void {
+    const count = poll.pendingCount;
+    const votes = count === 1 ? "1 vote is" : `${numberText(count)} votes are`;
+    waiting.textContent = count === 0 ? "" : `${votes} waiting for the server.`;
+  }
+  poll.onPending(() => {
+    if (poll.pendingCount > 0 && waiting.textContent === "") {
+      noticeTimer ??= setTimeout(showWaiting, noticeAfterMs);
+      return;
+    }
+
+    clearTimeout(noticeTimer);
+    noticeTimer = undefined;
+    showWaiting();
+  });
 
   async function vote(choice: (typeof choices)[number]): Promise<void> {
     status.textContent = "";
