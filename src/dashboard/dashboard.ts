@@ -323,6 +323,15 @@ export class Dashboard {
         if (kind === "topic") ch.subscribe(name);
         return {};
       })
+      .on("payloads", (ch, payload) => {
+        const request = this.#follows.get(ch);
+        if (request === undefined) return error({ reason: "not following" });
+
+        const changed: FollowRequest = { ...request, payloads: Object(payload).payloads === true };
+        this.#follows.set(ch, changed);
+        this.#askNodes("follow", changed);
+        return {};
+      })
       .info((ch, message) => {
         this.#follower.addBroadcast(ch.topic, message as BroadcastEvent); // Nothing else is sent to this channel.
       })

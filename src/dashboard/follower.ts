@@ -28,6 +28,8 @@ const linesMax = 100;
 /** Connections that are followed at the same time. Further clients of a topic are not shown. */
 const connectionsMax = 1_000;
 const payloadCharsMax = 2_000;
+/** Clients choose topics and events, which can be as long as a frame. */
+const nameCharsMax = 300;
 const tokenCharsMin = 16;
 
 /** Watches the frames of single connections of this node. It is attached only to the connections that are followed. */
@@ -191,12 +193,13 @@ function addLine(follow: Follow, makeLine: () => Omit<FrameLine, "atMs">): void 
     return;
   }
 
-  const { payload, ...line } = makeLine();
-  follow.lines.push({ atMs: Date.now(), ...line, ...(follow.payloads && { payload }) });
+  const { topic, event, payload, ...line } = makeLine();
+  const names = { topic: topic && shorten(topic, nameCharsMax), event: shorten(event, nameCharsMax) };
+  follow.lines.push({ atMs: Date.now(), ...line, ...names, ...(follow.payloads && { payload }) });
 }
 
-function shorten(text: string): string {
-  return text.length > payloadCharsMax ? `${text.slice(0, payloadCharsMax)}…` : text;
+function shorten(text: string, charsMax = payloadCharsMax): string {
+  return text.length > charsMax ? `${text.slice(0, charsMax)}…` : text;
 }
 
 interface ReadMessage {
@@ -214,7 +217,13 @@ function readMessage(text: string | undefined): ReadMessage {
   try {
     const { joinRef, ref, topic, event, payload } = text.startsWith("[") ? decodeV2(text) : decodeV1(text);
     const shownEvent = event === "phx_reply" ? `${event} ${Object(payload).status}` : event;
-    const line = { topic, event: shownEvent, payload: shorten(JSON.stringify(payload, hideToken)) };
+    // The decoders leave the topic unchecked.
+    const shownTopic = typeof topic === "string" ? topic : "(invalid topic)";
+    const line = {
+      topic: shownTopic,
+      event: shownEvent,
+      payload: shorten(JSON.stringify(payload, hideToken)),
+    };
     return { line, isBroadcast: joinRef === null && ref === null };
   } catch (fault) {
     return unreadable(fault instanceof Error ? fault.message : String(fault));

@@ -264,6 +264,22 @@ describe("following in the dashboard", () => {
     expect(await framesOf(plain, 1)).toEqual(["closed user:a - 1006 (by the client)"]);
   });
 
+  it("a client of another node starts and stops sending payloads on request", async () => {
+    const { one, two } = await startTwo();
+    const user = await connectChannels(two.port, "name=a");
+    await user.join("room:a");
+    const operator = await open(one.port);
+    await join(operator, `${FOLLOW_PREFIX}1`, { kind: "client", name: "user:a" });
+
+    for (const payloads of [true, false]) {
+      await sendJson(operator, ["1", "2", `${FOLLOW_PREFIX}1`, "payloads", { payloads }]);
+      await nextEvent(operator, "phx_reply");
+      await pushMessage(user);
+      const lines = await framesOf(operator, 3);
+      expect(lines.join().includes("secret")).toBe(payloads);
+    }
+  });
+
   it("a client shows its invalid messages without their content", async () => {
     const { one } = await startTwo();
     const operator = await open(one.port);

@@ -66,11 +66,12 @@ export class Actions {
     const target = String(Object.values(fields)[0]);
     if (ask !== undefined && !confirm(ask(target))) return;
 
-    try {
-      if (action === "publish") fields.payload = JSON.parse(String(fields.payload));
-    } catch {
-      show(output, 'The payload is not JSON, such as {"body": "Hello"}.', "bad");
-      return;
+    if (action === "publish") {
+      fields.payload = readObject(String(fields.payload));
+      if (fields.payload === undefined) {
+        show(output, 'The payload is not JSON for an object, such as {"body": "Hello"}.', "bad");
+        return;
+      }
     }
 
     const request = crypto.getRandomValues(new Uint32Array(2)).join("-");
@@ -93,6 +94,16 @@ export class Actions {
       })
       .receive("error", ({ reason }) => fail(`Refused: ${reason}.`))
       .receive("timeout", () => fail("No response. The action may or may not have completed."));
+  }
+}
+
+/** Undefined: the text isn't a JSON object. */
+function readObject(text: string): object | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null && !Array.isArray(value) ? value : undefined;
+  } catch {
+    return undefined; // The form shows an example.
   }
 }
 

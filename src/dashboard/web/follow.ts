@@ -21,7 +21,10 @@ export class FollowView {
   #rows: Row[] = [];
   readonly #state = find("follow-state", HTMLParagraphElement);
   readonly #end = find("follow-end", HTMLButtonElement);
+  readonly #payloads = find("follow-payloads", HTMLInputElement);
   #channel: Channel | undefined = undefined;
+  /** What `#channel` follows, such as `topic room:lobby`. */
+  #target = "";
 
   constructor(socket: () => Socket | undefined) {
     this.#socket = socket;
@@ -30,13 +33,18 @@ export class FollowView {
       this.#start();
     });
     this.#end.addEventListener("click", () => this.#stop("Stopped."));
+    this.#payloads.addEventListener("change", () => this.#switchPayloads());
   }
 
   /** Follows a client or a topic, and goes to where it is shown. */
   follow(kind: FollowParams["kind"], name: string): void {
     find("follow-kind", HTMLSelectElement).value = kind;
     find("follow-name", HTMLInputElement).value = name;
-    find("follow-title", HTMLHeadingElement).focus();
+
+    const title = find("follow-title", HTMLHeadingElement);
+    title.focus();
+    // At the top, so that a phone has room for the messages.
+    title.scrollIntoView();
     this.#start();
   }
 
@@ -44,27 +52,48 @@ export class FollowView {
     this.#stop("");
     const name = find("follow-name", HTMLInputElement).value.trim();
     const kind = find("follow-kind", HTMLSelectElement).value;
-    const payloads = find("follow-payloads", HTMLInputElement).checked;
 
     this.#frames.replaceChildren();
     this.#rows = [];
 
     const topic = FOLLOW_PREFIX + crypto.getRandomValues(new Uint32Array(2)).join("-");
-    const channel = this.#socket()?.channel(topic, { kind, name, payloads });
+    // A function, so that a rejoin asks for payloads only if they are still wanted.
+    const params = () => ({ kind, name, payloads: this.#payloads.checked });
+    const channel = this.#socket()?.channel(topic, params);
     if (channel === undefined) return;
 
     this.#channel = channel;
+    this.#target = `${kind} ${name}`;
     channel.on("frames", (frames: FrameLines) => this.#show(frames));
     channel
       .join()
       .receive("ok", () => {
-        this.#state.textContent = `Follows ${kind} ${name}.`;
+        this.#showFollowing();
         this.#end.disabled = false;
       })
       .receive("error", ({ reason }) => this.#stop(`Cannot follow: ${reason}`));
   }
 
+  /** Earlier messages stay. Nodes collect payloads only on request, so those of earlier messages can't be added. */
+  #switchPayloads(): void {
+    const payloads = this.#payloads.checked;
+    if (!payloads) for (const payload of this.#frames.querySelectorAll("code")) payload.remove();
+
+    const channel = this.#channel;
+    channel?.push("payloads", { payloads }).receive("ok", () => {
+      if (channel === this.#channel) this.#showFollowing();
+    });
+  }
+
+  #showFollowing(): void {
+    const payloads = this.#payloads.checked ? " New messages show their payloads." : "";
+    this.#state.textContent = `Follows ${this.#target}.${payloads}`;
+  }
+
   #stop(why: string): void {
+    // A disabled button loses the focus.
+    if (document.activeElement === this.#end) find("follow-name", HTMLInputElement).focus();
+
     this.#channel?.leave();
     this.#channel = undefined;
     this.#end.disabled = true;
@@ -106,7 +135,7 @@ export class FollowView {
     const row = make("li", {}, clockText(atMs), " ", direction, " ", who, " ");
     row.append(make("strong", {}, event), ` ${topic ?? ""} `);
     if (bytes !== undefined) row.append(make("span", { className: "soft" }, `${countText(bytes)} B`));
-    if (payload !== undefined) row.append(make("code", {}, payload));
+    if (payload !== undefined && this.#payloads.checked) row.append(make("code", {}, payload));
     return row;
   }
 }

@@ -43,6 +43,7 @@ function tell(change: string): void {
 
 function connect(token: string): void {
   let failures = 0;
+  socket?.disconnect();
   socket = new Socket(location.pathname, { authToken: token });
   socket.onError(() => {
     failures += 1;
@@ -56,7 +57,15 @@ function connect(token: string): void {
     lostAtMs ??= Date.now();
     showLoss();
   });
-  socket.connect();
+  try {
+    socket.connect();
+  } catch (cause) {
+    // phoenix.js puts the token into a WebSocket subprotocol, which can't hold every character.
+    if (!(cause instanceof DOMException)) throw cause;
+    askToken("This token has characters that a browser can't send.");
+    return;
+  }
+
   view = socket.channel(VIEW_TOPIC);
   view.on("fleet", (next: FleetFigures) => {
     for (const change of fleet.update(next)) tell(change);
@@ -108,9 +117,19 @@ signIn.addEventListener("submit", (event) => {
 
 setInterval(showLoss, 1_000);
 
-// The token leaves the address bar, where it would be seen and kept.
-const given = new URLSearchParams(location.hash.slice(1)).get("token");
-if (given !== null) history.replaceState(null, "", location.pathname);
+const tokenOfAddress = (): string | null => new URLSearchParams(location.hash.slice(1)).get("token");
+
+// An address that differs only in its token doesn't load the page. A reload also drops all that the old token has shown.
+addEventListener("hashchange", () => {
+  if (tokenOfAddress() !== null) location.reload();
+});
+
+const given = tokenOfAddress();
+if (given !== null) {
+  sessionStorage.removeItem(tokenKey);
+  // The token leaves the address bar, where it would be seen and kept.
+  history.replaceState(null, "", location.pathname);
+}
 const token = given ?? sessionStorage.getItem(tokenKey);
 if (token === null) askToken();
 else connect(token);
