@@ -81,8 +81,9 @@ export class Presences {
     this.#unlisted = 0;
     this.#apply({ joins: state, leaves: {} });
 
-    for (const diff of this.#earlyDiffs ?? []) this.#apply(diff);
+    const early = this.#earlyDiffs ?? [];
     this.#earlyDiffs = undefined;
+    for (const diff of early) this.#apply(diff);
   }
 
   #apply({ joins, leaves }: Diff): void {

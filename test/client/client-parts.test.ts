@@ -235,3 +235,24 @@ describe("messages that a client holds back after a join", () => {
     expect(handled).toEqual(["state", "early event", "later event"]);
   });
 });
+
+it("a held message that can't be read is reported, and the later ones still arrive", async () => {
+  const handled: unknown[] = [];
+  const queue = new IncomingQueue((data) => handled.push(JSON.parse(String(data))));
+  queue.yieldToApplication();
+  for (const data of ["1", "{", "2"]) queue.receive(data);
+
+  const reports: (() => void)[] = [];
+  const microtasks = vi
+    .spyOn(globalThis, "queueMicrotask")
+    .mockImplementation((report) => reports.push(report));
+  try {
+    queue.flush();
+  } finally {
+    microtasks.mockRestore();
+  }
+
+  expect(handled).toEqual([1, 2]);
+  expect(reports).toHaveLength(1);
+  expect(reports[0]).toThrow(SyntaxError);
+});
