@@ -3,9 +3,14 @@ import os from "node:os";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { type DnsOptions, dns } from "../../src/cluster/discovery/dns.js";
 import { domainOf, type KubernetesOptions, kubernetes } from "../../src/cluster/discovery/kubernetes.js";
+import type { DiscoveryHost, DiscoveryStrategy } from "../../src/cluster/discovery/strategy.js";
+import { createEndpoint, mesh } from "../../src/index.js";
 import { isWindows } from "../../src/system/windows.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { type DnsReply, DnsServer } from "../support/discovery/dns-server.js";
 import { startStrategy } from "../support/discovery/strategy.js";
+import { FakeClock } from "../support/fake-clock.js";
+import { releaseVariants, slowTest } from "../support/rounds.js";
 import { until } from "../support/wait.js";
 
 const name = "nodes.example.org";
@@ -21,10 +26,17 @@ async function startServer(replies: Record<string, DnsReply>) {
 }
 
 /** Starts a DNS server with these replies, and a strategy that queries it. */
-async function startDns(replies: Record<string, DnsReply>, options: Partial<DnsOptions> = {}) {
+async function startDns(
+  replies: Record<string, DnsReply>,
+  options: Partial<DnsOptions> = {},
+  host: Partial<DiscoveryHost> = {},
+) {
   const server = await startServer(replies);
   const port = options.name === service ? {} : { port: 7000 };
-  const started = await startStrategy(dns({ name, ...port, servers: [server.address], timing, ...options }));
+  const started = await startStrategy(
+    dns({ name, ...port, servers: [server.address], timing, ...options }),
+    host,
+  );
   return { server, ...started };
 }
 
@@ -156,6 +168,91 @@ describe("a failed dns query", () => {
     expect([updates, failures[0]]).toEqual([[], expect.stringContaining("queryAaaa")]);
   });
 });
+
+describe("a dns query that is never answered", () => {
+  const many = Array.from({ length: 40 }, (_, i) => `${7001 + i} n${i}.example.org`);
+  const found = (host: string) => many.map((_, i) => `${host}:${7001 + i}`);
+
+  test.each<[string, string, Record<string, DnsReply>, string[]]>([
+    ["AAAA", name, { A: ["10.0.0.1"], AAAA: "silence" }, ["10.0.0.1:7000"]],
+    ["A", name, { A: "silence", AAAA: ["fd00::1"] }, ["[fd00::1]:7000"]],
+    ["AAAA of all SRV targets", service, { SRV: many, A: ["10.0.0.1"], AAAA: "silence" }, found("10.0.0.1")],
+    ["A of all SRV targets", service, { SRV: many, A: "silence", AAAA: ["fd00::1"] }, found("[fd00::1]")],
+    [
+      "both of the first SRV target",
+      service,
+      {
+        SRV: many,
+        A: ["10.0.0.1"],
+        AAAA: [],
+        "A n0.example.org": "silence",
+        "AAAA n0.example.org": "silence",
+      },
+      found("10.0.0.1").slice(1),
+    ],
+  ])("doesn't hold back the other answers: %s", async (_, name, replies, addresses) => {
+    const clock = new FakeClock();
+    const { untilFinds } = await startDns(replies, { name, timing: { queryTimeoutMs: 60_000 } }, { clock });
+
+    // The answers arrive after this, as from the second server of a list.
+    await clock.advance(3_000);
+
+    await untilFinds(...addresses);
+  });
+
+  slowTest("doesn't let a node start without the nodes of its A records", async () => {
+    const startEndpoint = async (discover: DiscoveryStrategy[]) => {
+      const pubsub = mesh({
+        secret: "the secret of both nodes",
+        listen: { host: "127.0.0.1", port: 0 },
+        discover,
+      });
+      const endpoint = createEndpoint({ sockets: {}, pubsub, logger: new MemoryLogger() });
+      onTestFinished(() => endpoint.stop());
+      await endpoint.start();
+      return pubsub;
+    };
+    const port = (await startEndpoint([])).address?.port ?? 0;
+    // As in a typical resolv.conf, there are several servers. Each is asked twice before a query fails.
+    const replies = { A: ["127.0.0.1"], AAAA: "silence" } as const;
+    const servers = await Promise.all([1, 2, 3].map(async () => (await startServer(replies)).address));
+
+    const second = await startEndpoint([dns({ name, port, servers })]);
+
+    expect(second.nodes()).toHaveLength(1);
+  });
+});
+
+describe.each<DnsReply>(["SERVFAIL", "REFUSED", ...releaseVariants<DnsReply>("silence")])(
+  "a dns query that begins to fail with %j",
+  (reply) => {
+    const ofName = { A: ["10.0.0.1"], AAAA: ["fd00::2"] };
+    const ofService = {
+      SRV: ["7000 n1.example.org", "7000 n2.example.org"],
+      "A n1.example.org": ["10.0.0.1"],
+      "AAAA n2.example.org": ["fd00::2"],
+    };
+    const both = ["10.0.0.1:7000", "[fd00::2]:7000"];
+
+    test.each<[string, string, Record<string, DnsReply>]>([
+      ["A", name, ofName],
+      ["AAAA", name, ofName],
+      ["SRV", service, ofService],
+      ["A n1.example.org", service, ofService],
+      ["AAAA n2.example.org", service, ofService],
+    ])("keeps its nodes until it's answered again: %s", async (question, name, replies) => {
+      const { server, untilFinds, updates, stat } = await startDns(replies, { name });
+      await untilFinds(...both);
+
+      server.replies.set(question, reply);
+      await until(() => stat("queries_failed") > 0, "the query fails");
+      expect(updates.at(-1)).toEqual(both);
+
+      server.replies.set(question, []);
+      await until(() => updates.at(-1)?.length !== 2, "the nodes of the query are gone");
+    });
+  },
+);
 
 describe("dns without a port", () => {
   test("finds the addresses and ports of the SRV targets", async () => {

@@ -1,11 +1,11 @@
 import { Resolver } from "node:dns/promises";
 import { isIP, isIPv4 } from "node:net";
-import { networkInterfaces } from "node:os";
 import { refuseExtra } from "../../options/option-checks.js";
 import { checkOptionsOf, readOptions } from "../../options/read-options.js";
 import type { Logger } from "../../shared/logger.js";
 import { machineRate, ThrottledLogger } from "../../shared/throttled-logger.js";
 import { invalidDiscovery, portNumber } from "./check.js";
+import { DnsRecords, type Faults, ownAddresses, type Target } from "./dns-records.js";
 import type { DiscoveredNode, DiscoveryStrategy } from "./strategy.js";
 
 /** Timing of {@link dns}, in milliseconds. */
@@ -30,26 +30,17 @@ export interface DnsOptions {
   readonly timing?: Partial<DnsTiming>;
 }
 
-type Target = Pick<DnsOptions, "name" | "port">;
-
-/** Targets of a service that are looked up at once. The answers to several hundred queries are lost. */
-const targetsAtOnce = 16;
+/**
+ * How long a lookup waits for its last answer before it reports the addresses that it has. By default, that allows for one lost packet,
+ * and leaves a starting node the time to connect before its `aloneAfterMs` ends.
+ */
+const patienceMs = 3_000;
 
 /** How often a server is asked before a query fails. */
 const tries = 2;
 
 /** After this number of lookups, a warning is logged if the last one has found no other node. */
 const lookupsAlone = 6;
-
-/** The addresses of this machine. None if it does not tell, as with `RestrictAddressFamilies` of systemd. */
-function ownAddresses(): ReadonlySet<string> {
-  try {
-    const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-    return new Set(interfaces.map(({ address }) => address));
-  } catch {
-    return new Set();
-  }
-}
 
 /**
  * Why the lookups of `name` do not lead to other nodes, if so. A single address that this machine does not have is usually that of
@@ -156,21 +147,23 @@ export function dnsStrategy(
     start: async ({ address: own, clock, random, logger, update, failed }) => {
       const log = new ThrottledLogger(logger, clock, machineRate);
       const wanted = target();
+      const records = new DnsRecords(wanted, isIPv4(own.host));
       let lookups = 0;
-      let isStopped = false;
+      const stopped = new AbortController();
 
-      const report = ({ nodes, failures, missing }: Found) => {
+      const report = ({ failures, missing }: Faults, hasAddresses: boolean): void => {
         counters.queries_failed += failures.length;
         counters.names_missing += missing.length;
         for (const name of missing)
           log.warn("dns name does not exist", { name, fix: missingFixes[kind] }, `missing ${name}`);
 
-        if (failures.length > 0 && nodes.length === 0) {
+        if (failures.length > 0 && !hasAddresses) {
           failed(failures.join("; "));
           return;
         }
         for (const reason of failures) log.warn("dns query failed", { reason });
 
+        const nodes = records.nodes();
         lookups += 1;
         if (lookups === 1 || lookups === lookupsAlone) warnIfOnlyIPv6(logger, wanted.name, own.host, nodes);
         if (lookups === lookupsAlone && missing.length === 0) warnIfAlone(logger, kind, wanted.name, nodes);
@@ -181,18 +174,27 @@ export function dnsStrategy(
         // A new resolver reads the current servers of the system.
         const resolver = new Resolver({ timeout: queryTimeoutMs, tries });
         if (servers !== undefined) resolver.setServers(servers);
+
+        const lookup = { hasAddresses: false, isOverdue: false };
+        const progress = (change: Partial<typeof lookup>): void => {
+          Object.assign(lookup, change);
+          if (lookup.hasAddresses && lookup.isOverdue && !stopped.signal.aborted) update(records.nodes());
+        };
+        const cancelPatience = clock.after(patienceMs, () => progress({ isOverdue: true }));
         stop = () => {
-          isStopped = true;
+          stopped.abort();
+          cancelPatience();
           resolver.cancel();
         };
 
         counters.lookups += 1;
-        const found = await lookUp(resolver, wanted, isIPv4(own.host));
-        if (isStopped) return;
+        const faults = await records.lookUp(resolver, stopped.signal, () => progress({ hasAddresses: true }));
+        cancelPatience();
+        if (stopped.signal.aborted) return;
 
         // The delay is random, so that nodes that started together do not ask together.
         stop = clock.after(periodMs * (0.75 + random.fraction() / 2), () => void run());
-        report(found);
+        report(faults, lookup.hasAddresses);
       };
 
       void run();
@@ -200,58 +202,4 @@ export function dnsStrategy(
     stop: async () => stop(),
     stats: () => counters,
   };
-}
-
-/** What a lookup has found. A query that failed does not affect the others. */
-interface Found {
-  readonly nodes: DiscoveredNode[];
-  readonly failures: string[];
-  readonly missing: string[];
-}
-
-/** `listensOnIPv4`: this node does, so the others do too. Their IPv6 addresses are left out, because they do not answer there. */
-async function lookUp(resolver: Resolver, { name, port }: Target, listensOnIPv4: boolean): Promise<Found> {
-  const found: Found = { nodes: [], failures: [], missing: [] };
-  const own = ownAddresses();
-  const isOwn = (address: string) => own.has(address);
-
-  /** Returns the records, none if the query fails, or undefined if the name does not exist. */
-  const query = async <T>(answer: Promise<T[]>): Promise<readonly T[] | undefined> => {
-    try {
-      return await answer;
-    } catch (error) {
-      const code = error instanceof Error && "code" in error ? error.code : undefined;
-      if (code === "ENOTFOUND") return undefined;
-      // For example "queryA ESERVFAIL nodes.example.org".
-      if (code !== "ENODATA") found.failures.push(error instanceof Error ? error.message : String(error));
-      return [];
-    }
-  };
-
-  const addAddresses = async (host: string, port: number): Promise<void> => {
-    const answers = await Promise.all([query(resolver.resolve4(host)), query(resolver.resolve6(host))]);
-    if (answers.every((answer) => answer === undefined)) found.missing.push(host);
-
-    // The target of a service is one node. Under a name for all nodes, only its own records show this node whether each has both kinds.
-    const [ipv4 = [], ipv6 = []] = answers;
-    const isEachInIPv4 = host === name ? ipv4.some(isOwn) && ipv6.some(isOwn) : ipv4.length > 0;
-    const addresses = listensOnIPv4 && isEachInIPv4 ? ipv4 : [...ipv4, ...ipv6];
-    for (const address of addresses) found.nodes.push({ address: { host: address, port } });
-  };
-
-  if (port !== undefined) {
-    await addAddresses(name, port);
-    return found;
-  }
-
-  const records = await query(resolver.resolveSrv(name));
-  if (records === undefined) found.missing.push(name);
-
-  // The target `.` means that the service does not exist.
-  const targets = (records ?? []).filter((record) => !/^\.?$/.test(record.name) && record.port > 0);
-  for (let i = 0; i < targets.length; i += targetsAtOnce) {
-    const some = targets.slice(i, i + targetsAtOnce);
-    await Promise.all(some.map((target) => addAddresses(target.name, target.port)));
-  }
-  return found;
 }

@@ -30,8 +30,9 @@ export interface DiscoveryHost {
  * Finds the addresses of other nodes. It does not connect to them.
  *
  * A strategy MUST call `update` and `failed` only between `start` and `stop`. After each lookup it MUST call
- * exactly one of them, and MUST NOT report a failed lookup as an empty list. It MUST continue after any temporary
- * failure. Each address MUST be valid. The list MAY contain duplicates and this node. A strategy MUST NOT rely on the clocks of other nodes.
+ * exactly one of them, and MUST NOT report a failed lookup as an empty list. During a slow lookup, it MAY call `update`
+ * with what it knows so far. It MUST continue after any temporary failure.
+ * Each address MUST be valid. The list MAY contain duplicates and this node. A strategy MUST NOT rely on the clocks of other nodes.
  *
  * Data from the network or from files MUST be limited in size and validated. Invalid data is counted and logged at
  * a limited rate. It never causes an exception.
