@@ -12,6 +12,7 @@ readonly READY_TIMEOUT=${READY_TIMEOUT:-90}
 readonly SETTLE_SECONDS=10
 # haproxy.cfg has room for 20 nodes, old and new together.
 readonly NODES_MAX=10
+readonly ADD_NODES=(up --detach --no-deps --no-recreate)
 
 case ${1-} in
   "") set -- --file "$(dirname "$0")/docker-compose.yml" ;;
@@ -26,6 +27,22 @@ compose() {
 fail() {
   echo "rolling-deploy: $1" >&2
   exit 1
+}
+
+# --no-recreate only protects containers from their own changes. Compose still stops them to replace a network or a volume, and a
+# renamed network would separate the new nodes from HAProxy. A dry run shows all of that.
+require_only_new_nodes() {
+  local containers plan obstacles
+  # Stopped nodes count too, or the plan would be to scale down.
+  containers=$(compose ps --all --quiet node | wc -l)
+  plan=$(compose --dry-run --ansi never --progress plain "${ADD_NODES[@]}" --pull never --scale "node=$((containers + 1))" node </dev/null 2>&1) ||
+    fail "the dry run has failed: $plan"
+
+  obstacles=$(grep -E ' Network | (Stopping|Removing|Recreate)' <<<"$plan") || return 0
+  fail "nothing was changed, because Compose would do more than add nodes:
+$obstacles
+A rolling deploy can't change a network or a volume, or remove a service. Undo that change, or apply it with downtime:
+docker compose down, then docker compose up --build --wait"
 }
 
 # The nodes that this deploy has created, including those that have exited. Containers of `docker compose run` aren't nodes.
@@ -106,6 +123,7 @@ old=$(compose ps --quiet node)
 [[ -n $old ]] || fail "no node is running: start them with docker compose up"
 count=$(($(wc -l <<<"$old")))
 ((count <= NODES_MAX)) || fail "HAProxy has no room for $count more nodes: raise server-template in haproxy.cfg, and NODES_MAX here"
+require_only_new_nodes
 
 echo "replacing $count running nodes"
 compose build node
@@ -122,7 +140,7 @@ trap roll_back EXIT
 # One at a time: HAProxy tries a new address before its first check, and retries a refused request only once.
 for ((number = 1; number <= count; number++)); do
   echo "starting new node $number of $count"
-  compose up --detach --no-deps --no-recreate --scale "node=$((count + number))" node
+  compose "${ADD_NODES[@]}" --scale "node=$((count + number))" node
 
   new=$(new_nodes)
   (($(wc -w <<<"$new") == number)) || fail "the service's containers have changed: is another deploy running?"

@@ -7,14 +7,14 @@
 import { spawnSync } from "node:child_process";
 import { delimiter } from "node:path";
 import { fileURLToPath } from "node:url";
-import { installTraefik } from "./lib/install-servers.mjs";
+import { installFromConda } from "./lib/install-servers.mjs";
 import { prepareFirst } from "./lib/prepare-first.mjs";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 
 prepareFirst();
 
-const traefik = await installTraefik();
+const traefik = await installFromConda("traefik");
 if (traefik !== undefined && "path" in traefik) process.env.PATH += delimiter + traefik.path;
 else if (traefik !== undefined) console.error(traefik.reason);
 

@@ -13,7 +13,7 @@ import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { auditPackages } from "./lib/audit.mjs";
 import { isInstalled } from "./lib/freshness.mjs";
-import { installBun, installServers, installTraefik, newHaproxy } from "./lib/install-servers.mjs";
+import { installBun, installFromConda, installServers, newHaproxy } from "./lib/install-servers.mjs";
 import { addedLayers, basicLayers, foldersOf, layers } from "./lib/layers.mjs";
 import { run, scriptOf } from "./lib/run.mjs";
 import { readReport } from "./lib/vitest-report.mjs";
@@ -115,11 +115,13 @@ function programsStage() {
       advice.push(whyNoBun);
     }
 
-    const traefik = await installTraefik();
-    if (traefik !== undefined && "path" in traefik) env.PATH = `${env.PATH}${delimiter}${traefik.path}`;
-    else if (traefik !== undefined) {
-      missing.push("traefik");
-      advice.push(traefik.reason);
+    for (const name of /** @type {const} */ (["traefik", "docker-compose"])) {
+      const program = await installFromConda(name);
+      if (program !== undefined && "path" in program) env.PATH = `${env.PATH}${delimiter}${program.path}`;
+      else if (program !== undefined) {
+        missing.push(name);
+        advice.push(program.reason);
+      }
     }
 
     if (missing.length === 0) return { failed: 0, note: "all installed", output: "" };

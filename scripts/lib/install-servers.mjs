@@ -91,14 +91,18 @@ export async function installBun() {
   return undefined;
 }
 
+/** Programs that Debian lacks, or has in a version that is too old. */
+const condaVersions = { traefik: "3.7", "docker-compose": "5.5" };
+
 /**
- * Debian has no package of Traefik. Only a machine with micromamba is expected to get it.
+ * Only a machine with micromamba is expected to get these programs.
  *
+ * @param {keyof typeof condaVersions} name
  * @returns {Promise<{ path: string } | { reason: string } | undefined>} its folder. Undefined: it's in `PATH`, or micromamba isn't
  */
-export async function installTraefik() {
-  if (findProgram("traefik") !== undefined || findProgram("micromamba") === undefined) return undefined;
-  return condaPackage("traefik", "3.7");
+export async function installFromConda(name) {
+  if (findProgram(name) !== undefined || findProgram("micromamba") === undefined) return undefined;
+  return condaPackage(name, condaVersions[name]);
 }
 
 /** @param {readonly string[]} packages */

@@ -89,12 +89,19 @@ export type ProxyProgram = "nginx" | "caddy" | "haproxy" | "traefik";
 
 /** Like `requireServer`. Debian has no package of Traefik, so without micromamba its tests are skipped, also with `CI=true`. */
 export function requireProxy(name: ProxyProgram): Server {
-  if (name !== "traefik") return requireServer(name);
+  return name === "traefik" ? requireFromConda(name) : requireServer(name);
+}
 
-  const path = findProgram("traefik");
+/** Finds Compose as a program of its own, which needs no `docker`. */
+export function requireCompose(): Server {
+  return requireFromConda("docker-compose");
+}
+
+function requireFromConda(name: string): Server {
+  const path = findProgram(name);
   if (path === undefined)
-    noteSkip("traefik is not installed: npm run test:all installs it if micromamba is in PATH");
-  return { path: path ?? "traefik", missing: path === undefined };
+    noteSkip(`${name} is not installed: npm run test:all installs it if micromamba is in PATH`);
+  return { path: path ?? name, missing: path === undefined };
 }
 
 /** Finds Bun, which `npm run test:all` installs. Without it, its suites are skipped. */
