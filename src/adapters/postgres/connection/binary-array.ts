@@ -1,6 +1,6 @@
 /**
  * Array parameters in PostgreSQL's binary format, which `pg` uses for a Buffer. For a list of strings, `pg` would escape each quote, and
- * the server would undo that. JSON is full of quotes.
+ * the server would undo that. JSON is full of quotes. The text format also has no nulls if the database sets `array_nulls = off`.
  */
 
 /** The numbers by which PostgreSQL knows the types. */

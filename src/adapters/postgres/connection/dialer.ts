@@ -15,6 +15,9 @@ export const POSTGRES_TIMEOUT_MS = 10_000;
 /** A full pooler in session mode refuses nothing: it accepts the login, and lets the first query wait. */
 const QUEUED_MS = 1_000;
 
+/** An application can change how `pg` parses values, so all of them stay text. A boolean is `t` or `f`. */
+const asText = { getTypeParser: () => (text: string) => text };
+
 /** The clients whose login has succeeded. */
 const connected = new WeakSet<Client>();
 
@@ -85,12 +88,17 @@ export class Dialer {
       ...options,
       // A connection runs one query at a time, and in this mode `pg` would refuse `queryBare`.
       pipeline: false,
+      types: asText,
     });
 
     // `pg` prefers the values of the URL: its name, and its password also if it has none.
     const parameters = Reflect.get(client, "connectionParameters");
     parameters.application_name = this.#sessions.nameFor(String(parameters.application_name));
     if (options.password) Object.assign(client, { password: options.password });
+
+    // `pg` replaces an option that is false or 0 with its value in `pg.defaults`.
+    Object.assign(client, { binary: false });
+    if (options.query_timeout === 0) parameters.query_timeout = 0;
 
     const onDropped = (): void => hangUp(client);
     dropped.addEventListener("abort", onDropped);

@@ -12,6 +12,9 @@ const PAUSE_MS = { first: 1_000, max: 10_000 };
 /** A column by which a pool notices a read-only session. */
 export const readOnlyColumn = "current_setting('transaction_read_only') as is_read_only";
 
+/** Before PostgreSQL 14, `extract` returns a float, which `extra_float_digits` could round. */
+export const serverStartSql = "extract(epoch from pg_postmaster_start_time())::numeric";
+
 export class OtherServerError extends Error {
   constructor() {
     super("the server has restarted, or another one has its address");
@@ -47,7 +50,7 @@ export class ServerCheck {
   /** Call it for each new connection. Resolves with whether that is read-only. */
   async requireSameServer(session: Session): Promise<boolean> {
     const [row] = await session.query<{ start: string; is_read_only: string }>(
-      `select extract(epoch from pg_postmaster_start_time()) as start, ${readOnlyColumn}`,
+      `select ${serverStartSql} as start, ${readOnlyColumn}`,
     );
 
     this.#serverStart ??= row?.start;

@@ -1,14 +1,11 @@
 import type { ClientBase, QueryResult } from "pg";
 import type { Columns } from "./bare-query.js";
 
-/** One connection, or any of a pool. */
+/** One connection of a `Dialer`, or any of a pool. All values in its rows are text. */
 export interface Session {
   /** Resolves with the rows of the last statement. Only a single statement can have values. */
   query<Row extends object>(text: string, values?: readonly unknown[]): Promise<Row[]>;
 }
-
-/** An application can change how `pg` parses values, so all of them stay text. */
-const asText = { getTypeParser: () => (text: string) => text };
 
 /** The result of each statement in a query. The types of `pg` do not know that several statements have a list of results. */
 export async function resultsOf(
@@ -16,12 +13,12 @@ export async function resultsOf(
   text: string,
   values: readonly unknown[] = [],
 ): Promise<QueryResult[]> {
-  return listOf(await client.query({ text, values: [...values], types: asText }));
+  return listOf(await client.query(text, [...values]));
 }
 
 /** The rows of the last statement in a query. */
 export async function columnsOf(client: ClientBase, text: string): Promise<Columns[]> {
-  return rowsOfLast(await client.query({ text, types: asText, rowMode: "array" }));
+  return rowsOfLast(await client.query({ text, rowMode: "array" }));
 }
 
 export function rowsOfLast(results: QueryResult | QueryResult[]): QueryResult["rows"] {

@@ -2,7 +2,8 @@ import type { Client, QueryResult } from "pg";
 import type { OutboxStats } from "../../../endpoint/outbox-relay.js";
 import { limitLockWait } from "../connection/lock-timeout.js";
 import { RowsHiddenError } from "../connection/postgres-errors.js";
-import { rowsOfLast } from "../connection/session.js";
+import { serverStartSql } from "../connection/server-check.js";
+import { resultsOf, rowsOfLast } from "../connection/session.js";
 import type { Floor, Survey } from "./cursor.js";
 
 /** Rows in one count for the metrics. */
@@ -14,7 +15,7 @@ export const batchBytesMax = 4_000_000;
 /** How long PostgreSQL waits for a relay that is suspended, before another one continues. */
 const suspendedS = 5;
 
-/** A message in its place. Numbers are text, because an application can change how `pg` parses them. */
+/** A message in its place. */
 export interface Row {
   /** Its place in the order of the commits. */
   readonly n: string;
@@ -69,7 +70,7 @@ export class OutboxTables {
       first: first === null ? undefined : BigInt(first),
       open: open?.split(" ").map(BigInt) ?? [],
       numbering,
-      mayHideRows: restricted,
+      mayHideRows: restricted === "t",
     };
   }
 
@@ -110,12 +111,12 @@ export class OutboxTables {
       where coalesce(before, 0) < ${batchBytesMax} order by sized.n`);
     const [{ held, restricted }] = lock.rows;
 
-    if (!held || batch.rows.length === 0) {
+    if (held !== "t" || batch.rows.length === 0) {
       await this.giveBack();
       return [];
     }
 
-    if (restricted) await this.#requireDeletable(batch.rows);
+    if (restricted === "t") await this.#requireDeletable(batch.rows);
     return batch.rows;
   }
 
@@ -155,7 +156,7 @@ export class OutboxTables {
 
     try {
       const [, lock] = await this.#lastTwoResults(this.#beginWithLock);
-      if (!lock.rows[0].held) return 0;
+      if (lock.rows[0].held !== "t") return 0;
 
       const adopted = await this.#client.query(
         `insert into ${this.#committed} (id) select id from (${stranded}) stranded order by id`,
@@ -182,7 +183,7 @@ export class OutboxTables {
   }
 
   get #numbering(): string {
-    return `extract(epoch from pg_postmaster_start_time()) || ' ' || pg_relation_filenode('${this.#committed}')`;
+    return `${serverStartSql} || ' ' || pg_relation_filenode('${this.#committed}')`;
   }
 
   /** The number after which to search. The statement that searches checks the floor itself, so both use one snapshot. */
@@ -219,8 +220,8 @@ export class OutboxTables {
 
   /** Runs several statements in one query. */
   async #lastTwoResults(statements: string): Promise<readonly [QueryResult, QueryResult]> {
-    // The types of `pg` do not know that several statements have a list of results.
-    const results = (await this.#client.query(statements)) as unknown as QueryResult[];
+    const results = await resultsOf(this.#client, statements);
+    // Each caller sends at least two statements.
     return results.slice(-2) as [QueryResult, QueryResult];
   }
 }
