@@ -121,7 +121,9 @@ export function pageFiles(blocks: readonly CodeBlock[]): PageFile[] {
 export function packagesOf(page: string): string[] {
   const text = read(page).replaceAll("\\\n", "");
   const commands = [...text.matchAll(/npm install ([^\n`#]+)/g)];
-  return commands.flatMap(([, names = ""]) => names.split(" ").filter((name) => /^[@a-z]/.test(name)));
+  const words = commands.flatMap(([, names = ""]) => names.split(" "));
+  // A name with a range is in quotes: "zod@^4.7.0".
+  return words.map((word) => word.replace(/^"(.+)@.*/, "$1")).filter((name) => /^[@a-z]/.test(name));
 }
 
 /** The packages and own entries that a file imports: `simurgh/client`, `react-dom`. */
