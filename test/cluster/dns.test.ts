@@ -209,7 +209,7 @@ describe("a dns query that is never answered", () => {
       });
       const endpoint = createEndpoint({ sockets: {}, pubsub, logger: new MemoryLogger() });
       onTestFinished(() => endpoint.stop());
-      await endpoint.start();
+      await endpoint.listen({ host: "127.0.0.1", port: 0 });
       return pubsub;
     };
     const port = (await startEndpoint([])).address?.port ?? 0;
@@ -223,7 +223,7 @@ describe("a dns query that is never answered", () => {
   });
 });
 
-describe.each<DnsReply>(["SERVFAIL", "REFUSED", ...releaseVariants<DnsReply>("silence")])(
+describe.each(["SERVFAIL", "REFUSED", ...releaseVariants("silence" as const)] as const)(
   "a dns query that begins to fail with %j",
   (reply) => {
     const ofName = { A: ["10.0.0.1"], AAAA: ["fd00::2"] };

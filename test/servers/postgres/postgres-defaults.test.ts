@@ -27,7 +27,7 @@ import { openRooms, writeAfter } from "../../support/stores/room-stores.js";
 import { until } from "../../support/wait.js";
 
 interface Change {
-  readonly defaults?: Partial<typeof pg.defaults>;
+  readonly defaults?: Readonly<Record<string, unknown>>;
   /** The ids of the types that get a global parser. */
   readonly parsers?: readonly number[];
   /** The option `client`, which an application may share with its own pool. */
@@ -202,7 +202,7 @@ describe.skipIf(requireServer("pg_ctlcluster").missing)("PostgreSQL with other d
   }
 
   // The test behind PgBouncer covers the others together.
-  const main = /parser for|option client|array_nulls/;
+  const main = /binary|parser for|array_nulls/;
   const variants = Object.entries(changes).flatMap((one) =>
     main.test(one[0]) ? [one] : releaseVariants(one),
   );
