@@ -42,7 +42,8 @@ require_only_new_nodes() {
   fail "nothing was changed, because Compose would do more than add nodes:
 $obstacles
 A rolling deploy can't change a network or a volume, or remove a service. Undo that change, or apply it with downtime:
-docker compose down, then docker compose up --build --wait"
+docker compose down, then docker compose up --build --wait, both with your --file. Back up a changed volume first.
+To add a network without downtime, create it with docker network create, and declare it as external."
 }
 
 # The nodes that this deploy has created, including those that have exited. Containers of `docker compose run` aren't nodes.

@@ -15,9 +15,6 @@ export const POSTGRES_TIMEOUT_MS = 10_000;
 /** A full pooler in session mode refuses nothing: it accepts the login, and lets the first query wait. */
 const QUEUED_MS = 1_000;
 
-/** An application can change how `pg` parses values, so all of them stay text. A boolean is `t` or `f`. */
-const asText = { getTypeParser: () => (text: string) => text };
-
 /** The clients whose login has succeeded. */
 const connected = new WeakSet<Client>();
 
@@ -88,7 +85,6 @@ export class Dialer {
       ...options,
       // A connection runs one query at a time, and in this mode `pg` would refuse `queryBare`.
       pipeline: false,
-      types: asText,
     });
 
     // `pg` prefers the values of the URL: its name, and its password also if it has none.

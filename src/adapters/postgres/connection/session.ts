@@ -7,18 +7,24 @@ export interface Session {
   query<Row extends object>(text: string, values?: readonly unknown[]): Promise<Row[]>;
 }
 
+/**
+ * An application can change how `pg` parses values, so all of them stay text. A boolean is `t` or `f`. Each query says so, because before
+ * 8.13.1, a client's `types` apply only to the first statement.
+ */
+const asText = { getTypeParser: () => (text: string) => text };
+
 /** The result of each statement in a query. The types of `pg` do not know that several statements have a list of results. */
 export async function resultsOf(
   client: ClientBase,
   text: string,
   values: readonly unknown[] = [],
 ): Promise<QueryResult[]> {
-  return listOf(await client.query(text, [...values]));
+  return listOf(await client.query({ text, values: [...values], types: asText }));
 }
 
 /** The rows of the last statement in a query. */
 export async function columnsOf(client: ClientBase, text: string): Promise<Columns[]> {
-  return rowsOfLast(await client.query({ text, rowMode: "array" }));
+  return rowsOfLast(await client.query({ text, types: asText, rowMode: "array" }));
 }
 
 export function rowsOfLast(results: QueryResult | QueryResult[]): QueryResult["rows"] {

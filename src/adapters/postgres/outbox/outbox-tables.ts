@@ -215,7 +215,7 @@ export class OutboxTables {
   }
 
   async #read(statement: string): Promise<QueryResult["rows"]> {
-    return rowsOfLast(await this.#client.query(`${limitLockWait}; ${statement}`));
+    return rowsOfLast(await resultsOf(this.#client, `${limitLockWait}; ${statement}`));
   }
 
   /** Runs several statements in one query. */
