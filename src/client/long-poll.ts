@@ -14,7 +14,9 @@ const keepaliveLengthMax = 8_000;
 const closingMs = 3_000;
 
 /** The `status` in the body of an answer. */
-const statuses = { ok: 200, noMessages: 204, newSession: 410 };
+const ok = 200;
+const noMessages = 204;
+const newSession = 410;
 
 interface PollAnswer {
   readonly status: number;
@@ -97,14 +99,14 @@ export class LongPoll implements SocketLike {
     const first = await this.#request(signal);
     if (first.refused !== undefined) return this.#fail(first.refused, REFUSED_CODE);
 
-    expectStatus(first, statuses.newSession);
+    expectStatus(first, newSession);
     this.#session = first.token ?? "";
     if (first.numbered) this.#number = 1;
     this.onopen?.();
 
     while (!signal.aborted) {
       const answer = await this.#request(signal);
-      expectStatus(answer, statuses.ok, statuses.noMessages);
+      expectStatus(answer, ok, noMessages);
       this.#session = answer.token ?? this.#session;
       for (const message of answer.messages ?? []) this.onmessage?.({ data: dataOf(message) });
     }
@@ -115,7 +117,7 @@ export class LongPoll implements SocketLike {
     if (lines.length === 0) return;
 
     try {
-      expectStatus(await this.#post(this.#posts.signal, lines), statuses.ok);
+      expectStatus(await this.#post(this.#posts.signal, lines), ok);
       this.#postedLength = 0;
     } catch (cause) {
       // Chromium aborts this request like the poll, although it still delivers it. In that turn, `postAtOnce` can save what waits.

@@ -52,21 +52,21 @@ export class Presences {
 
   /** Handles an event of the server. Returns whether the presences have changed. */
   receive(event: string, payload: unknown): boolean {
-    // The payloads are as servers send them.
+    // Anybody who may broadcast can use these names for other payloads.
+    const { joins, leaves, keys } = Object(payload);
+
     switch (event) {
       case "presence_state":
-        this.#replace(payload as Metas);
+        if (!isMetas(payload)) return false;
+        this.#replace(payload);
         break;
       case "presence_diff":
-        if (this.#earlyDiffs) {
-          this.#earlyDiffs.push(payload as Diff);
-          return false;
-        }
-        this.#apply(payload as Diff);
+        if (![joins, leaves].every(isMetas) || this.#earlyDiffs?.push({ joins, leaves })) return false;
+        this.#apply({ joins, leaves });
         break;
       case "presence_count":
         // It comes with the list of a large topic.
-        this.#unlisted = (payload as { keys: number }).keys - this.#keys.size;
+        this.#unlisted = keys - this.#keys.size || 0;
         break;
       default:
         return false;
@@ -81,9 +81,8 @@ export class Presences {
     this.#unlisted = 0;
     this.#apply({ joins: state, leaves: {} });
 
-    const early = this.#earlyDiffs ?? [];
+    for (const diff of this.#earlyDiffs ?? []) this.#apply(diff);
     this.#earlyDiffs = undefined;
-    for (const diff of early) this.#apply(diff);
   }
 
   #apply({ joins, leaves }: Diff): void {
@@ -105,6 +104,10 @@ export class Presences {
     if (entry.metas.length > 0) this.#keys.set(entry.key, entry);
     else this.#keys.delete(entry.key);
   }
+}
+
+function isMetas(value: unknown): value is Metas {
+  return Object.values(value ?? [0]).every((entry) => entry?.metas?.every?.(Boolean));
 }
 
 /** A channel, whatever events the server declares. */

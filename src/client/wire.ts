@@ -26,7 +26,8 @@ export type Frame = string | Uint8Array;
 type Header = readonly [joinRef: string | null, ref: string, topic: string, event: string];
 
 /** The first byte of a binary message. */
-const kinds = { push: 0, reply: 1 };
+const pushKind = 0;
+const replyKind = 1;
 
 /** Maximum bytes of a field of a binary message. */
 const fieldBytesMax = 255;
@@ -52,7 +53,7 @@ export function encode(header: Header, payload: string | Uint8Array): Frame {
   const lengths = fields.map((field) => field.length);
   if (Math.max(...lengths) > fieldBytesMax) throw new Error(`topic or event above ${fieldBytesMax} bytes`);
 
-  const start = [kinds.push, ...lengths, ...fields.flat()];
+  const start = [pushKind, ...lengths, ...fields.flat()];
   const frame = new Uint8Array(start.length + payload.length);
   frame.set(start);
   frame.set(payload, start.length);
@@ -76,11 +77,11 @@ export function decode(data: string | ArrayBuffer): ServerMessage {
   if (typeof data === "string") return parseKeepingDigits(data);
 
   const [kind] = new Uint8Array(data);
-  if (kind === kinds.push) {
+  if (kind === pushKind) {
     const [[joinRef = null, topic = "", event = ""], payload] = split(data, 3);
     return [joinRef, null, topic, event, payload];
   }
-  if (kind === kinds.reply) {
+  if (kind === replyKind) {
     const [[joinRef = null, ref = null, topic = "", status], response] = split(data, 4);
     return [joinRef, ref, topic, phx.reply, { status, response }];
   }

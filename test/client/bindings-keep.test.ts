@@ -2,6 +2,7 @@ import { IDBFactory } from "fake-indexeddb";
 import { createElement } from "react";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { effectScope } from "vue";
+import { WebSocket } from "ws";
 import { z } from "zod";
 import {
   type ChannelAt,
@@ -13,6 +14,7 @@ import {
 import { channel, error, socket } from "../../src/index.js";
 import * as react from "../../src/react.js";
 import * as vue from "../../src/vue.js";
+import { Profile } from "../support/browser/fake-profile.js";
 import { openReactPage } from "../support/browser/react-page.js";
 import { mountSvelte } from "../support/browser/svelte-page.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
@@ -105,4 +107,39 @@ it.each(Object.keys(frameworks))("%s shows and sends what an earlier page has ke
   second.up.release();
   await until(() => page?.text === "1 0" && refused.length > 0, "the stored state");
   expect(refused).toEqual([10]);
+});
+
+it("the next useClient sends the kept actions of one that was unmounted", async () => {
+  const { port } = await start({ sockets: { "/socket": app } });
+  const page = await openReactPage();
+  onTestFinished(() => page.close());
+  const options: { keep?: ReturnType<typeof indexedDb> } = {};
+  new Profile().openTab(() => {
+    options.keep = indexedDb();
+  });
+
+  let isMuted = false;
+  class transport extends WebSocket {
+    override send(data: string): void {
+      if (!isMuted) super.send(data);
+    }
+  }
+  let add = (): Promise<unknown> => Promise.reject(new Error("not rendered"));
+  function Counter() {
+    const client = react.useClient<typeof app>(`ws://127.0.0.1:${port}/socket`, { transport });
+    const counter = react.useChannel(client, "counter", {}, { ...options, onRefused() {} });
+    add = () => counter.push("add", { by: 1 });
+    return `${counter.state?.count}`;
+  }
+  await page.render(createElement(Counter));
+  await until(() => page.text === "0", "the state");
+
+  isMuted = true;
+  const outcome = add().catch((error) => error.reason);
+  await page.render(undefined);
+  expect(await outcome).toBe("kept for later");
+
+  isMuted = false;
+  await page.render(createElement(Counter));
+  await until(() => page.text === "1", "the action is sent");
 });

@@ -3,6 +3,7 @@ import { WebSocket } from "ws";
 import { z } from "zod";
 import { IncomingQueue } from "../../src/client/incoming-queue.js";
 import { LongPoll } from "../../src/client/long-poll.js";
+import { Presences } from "../../src/client/presence.js";
 import { type Client, connect, presenceList } from "../../src/client.js";
 import { channel, error, presence, socket } from "../../src/index.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
@@ -227,7 +228,7 @@ describe("messages that a client holds back after a join", () => {
       if (message === "state") incoming.postpone(() => handled.push("early event"));
     });
 
-    incoming.yieldToApplication();
+    incoming.yieldTurn();
     incoming.receive("state");
     incoming.receive("later event");
     incoming.flush();
@@ -239,7 +240,7 @@ describe("messages that a client holds back after a join", () => {
 it("a held message that can't be read is reported, and the later ones still arrive", async () => {
   const handled: unknown[] = [];
   const queue = new IncomingQueue((data) => handled.push(JSON.parse(String(data))));
-  queue.yieldToApplication();
+  queue.yieldTurn();
   for (const data of ["1", "{", "2"]) queue.receive(data);
 
   const reports: (() => void)[] = [];
@@ -255,4 +256,24 @@ it("a held message that can't be read is reported, and the later ones still arri
   expect(handled).toEqual([1, 2]);
   expect(reports).toHaveLength(1);
   expect(reports[0]).toThrow(SyntaxError);
+});
+
+it.each([
+  { body: "Hello" },
+  null,
+  "text",
+  [1],
+  { ada: null },
+  { ada: { metas: [null] } },
+  { joins: { a: 1 }, leaves: {} },
+])("a presence list ignores events with its names and the payload %j", (payload) => {
+  const presences = new Presences();
+  const entry = { metas: [{ phx_ref: "1" }] };
+  presences.receive("presence_diff", payload);
+  presences.receive("presence_state", { ada: entry });
+
+  for (const event of ["presence_state", "presence_diff", "presence_count"])
+    presences.receive(event, payload);
+  presences.receive("presence_diff", { joins: { bob: entry }, leaves: {} });
+  expect([presences.entries.map(({ key }) => key), presences.count]).toEqual([["ada", "bob"], 2]);
 });

@@ -5,6 +5,7 @@ import {
   createElement,
   type ReactNode,
   StrictMode,
+  useCallback,
   useEffect,
   useLayoutEffect,
   useState,
@@ -21,6 +22,7 @@ import { until } from "../support/wait.js";
 
 const start = useEndpoints();
 const people = presence();
+const teams = new WeakMap<object, string | undefined>();
 
 const app = socket({
   connect: ({ params }) => ({ user: params.user ?? "" }),
@@ -31,14 +33,16 @@ const app = socket({
     channel<{ said: { n: number } }>()
       .history("said")
       .join(z.object({ team: z.string().optional() }), (ch, { team }) => {
+        teams.set(ch, team);
         ch.afterJoin(() => {
-          people.track(ch, ch.assigns.user, {});
+          people.track(ch, Object(ch.assigns).user, {});
           people.pushState(ch);
         });
         return { team };
       })
       .presence(z.object({ x: z.number() }))
-      .on("ping", () => "pong"),
+      .on("ping", () => "pong")
+      .on("team", (ch) => teams.get(ch) ?? "none"),
   )
   .channel(
     "counter",
@@ -222,10 +226,12 @@ describe("a hidden component", () => {
     expect(await push()).toBe("join chat first");
   });
 
-  it.each(["the user has", "its params have"])("starts its list over if %s changed", async (change) => {
+  it.each(["the user has", "its params have"])("starts afresh if %s changed", async (change) => {
+    const texts: string[] = [];
     const { client, session, say, shows, hide, show } = await openPage(({ client, team = "a" }) => {
       const chat = hooks.useChannel(client, "chat", { team, since: "" });
-      return `${chat.reply?.team} ${hooks.useEventList(chat, "said").map(({ n }) => n)}`;
+      texts.push(`${chat.reply?.team} ${hooks.useEventList(chat, "said").map(({ n }) => n)}`);
+      return texts.at(-1);
     });
     await shows("a ");
     await say(1);
@@ -238,7 +244,68 @@ describe("a hidden component", () => {
       await client.renewToken();
     }
     await show({ team });
+    expect(texts.at(-1)).not.toBe("a 1");
     await shows(`${team} `);
+    await say(2);
+    await shows(`${team} 2`);
+  });
+
+  it("keeps its position through a rejoin", async () => {
+    const heard: number[] = [];
+    let rejoin = (): Promise<unknown> => Promise.reject(new Error("not rendered"));
+    const { endpoint, say, hide, show } = await openPage(({ client }) => {
+      const chat = hooks.useChannel(client, "chat");
+      hooks.useEvent(chat, "said", ({ n }) => heard.push(n));
+      rejoin = chat.rejoin;
+      return null;
+    });
+    await rejoin();
+    await say(1);
+    await until(() => heard.length === 1, "the first event");
+
+    await hide();
+    await say(2);
+    await rejoin();
+    await until(() => endpoint.stats().channels === 0, "the topic is left again");
+    await say(3);
+    await show();
+    await until(() => heard.includes(3), "the last event");
+    expect(heard).toEqual([1, 2, 3]);
+  });
+
+  it("settles its calls if its own client is unmounted", async () => {
+    let call = (): Promise<unknown>[] => [];
+    const { page, hide } = await openPage(
+      ({ client }) => {
+        const chat = hooks.useChannel(client, "chat");
+        call = () => [chat.push("ping"), chat.rejoin()];
+        return null;
+      },
+      { ownsClient: true },
+    );
+    await hide();
+
+    const settled = Promise.allSettled(call());
+    await page.render(undefined);
+    expect((await settled).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
+  });
+
+  it("stays in a room that had ended before", async () => {
+    let add = (): Promise<unknown> => Promise.reject(new Error("not rendered"));
+    const { endpoint, shows, hide, show } = await openPage(({ client }) => {
+      const counter = hooks.useChannel(client, "counter");
+      add = () => outcomeOf(counter.push("add"));
+      return `${counter.hasEnded} ${counter.state?.count}`;
+    });
+    await add();
+    await endpoint.room("counter").call("end");
+    await shows("true 1");
+
+    await hide();
+    expect(await add()).toBe("room ended");
+    await show();
+    expect(await add()).toBe("room ended");
+    await shows("true 1");
   });
 
   it("joins the next room if its own has ended, without the pushes for the one before", async () => {
@@ -257,4 +324,79 @@ describe("a hidden component", () => {
     await shows("joined 0");
     expect(await add()).toBe(1);
   });
+});
+
+describe("pages of two teams, whose children use the topic without params", () => {
+  async function openTeams() {
+    const askTeam: Record<string, () => Promise<unknown>> = {};
+    function Child({ client, team = "" }: Props) {
+      const chat = hooks.useChannel(client, "chat");
+      askTeam[team] = () => outcomeOf(chat.push("team"));
+      return `${team}:${chat.reply?.team} `;
+    }
+    function Team({ client, team = "a" }: Props) {
+      hooks.useChannel(client, "chat", { team });
+      return createElement(Child, { client, team });
+    }
+
+    const opened = await openPage(({ client }) => hooks.useChannel(client, "counter").status);
+    const visit = (shown: string, visited: string[]) =>
+      opened.page.render(
+        visited.map((team) => {
+          const children = createElement(Team, { client: opened.client, team });
+          return createElement(Activity, {
+            key: team,
+            mode: team === shown ? "visible" : "hidden",
+            children,
+          });
+        }),
+      );
+    await visit("a", ["a"]);
+    await opened.shows("a:a ");
+    return { askTeam, visit };
+  }
+
+  it("push for their own team while hidden, and when shown before the reply", async () => {
+    const { askTeam, visit } = await openTeams();
+    await visit("none", ["a"]);
+    expect(await askTeam.a?.()).toBe("a");
+
+    const pending = askTeam.a?.();
+    await visit("a", ["a"]);
+    expect(await pending).toBe("a");
+  });
+
+  it("never push for the other team", async () => {
+    const { askTeam, visit } = await openTeams();
+    await visit("b", ["a", "b"]);
+    expect([await askTeam.b?.(), await askTeam.a?.()]).toEqual(["b", "params changed"]);
+
+    await visit("a", ["a", "b"]);
+    expect([await askTeam.a?.(), await askTeam.b?.()]).toEqual(["a", "params changed"]);
+  });
+});
+
+it("a layout effect's push survives until the first subscription, which React makes in a later turn", async () => {
+  const calls: Promise<unknown>[] = [];
+  let open = (_isOpen: boolean) => {};
+  function Child({ client, call }: Props & { call: () => Promise<unknown> }) {
+    hooks.useChannel(client, "counter");
+    useLayoutEffect(() => void calls.push(outcomeOf(call())), [call]);
+    return null;
+  }
+  function Counter({ client }: Props) {
+    const { push } = hooks.useChannel(client, "counter", { team: "a" } as never);
+    return createElement(Child, { client, call: useCallback(() => push("add"), [push]) });
+  }
+  await openPage(({ client }) => {
+    hooks.useChannel(client, "chat");
+    const [isOpen, setOpen] = useState(false);
+    open = setOpen;
+    return isOpen && createElement(Counter, { client });
+  });
+
+  // Outside of `act`, which would run all effects in one turn.
+  open(true);
+  await until(() => calls.length > 0, "the push");
+  expect(await calls[0]).toBe(1);
 });

@@ -1,7 +1,7 @@
 /** What `simurgh/client` adds to the long polling of Phoenix. */
 
 /** Its `accept` header, which asks for binary messages and for numbered posts. Unlike a param, it doesn't reach the application's `connect`. */
-export const POLL_ACCEPT = "application/json, application/vnd.simurgh.poll+json";
+export const POLL_ACCEPT = "application/json, application/vnd.simurgh+json";
 
 /** A message in the answer to a poll. Bytes are in base64, as phoenix.js reads them. */
 export type PolledMessage = string | { readonly binary: string };

@@ -1,29 +1,61 @@
-import type { Resumes } from "../handle.js";
+import { keyOf } from "../join-params.js";
+import type { ServerState } from "../room.js";
+import type { Params } from "../subscriber.js";
 import type { Topic } from "../topic.js";
 import type { User } from "../user.js";
 
-/** Notes where a hidden component leaves its topic, so that it can continue there, as it would after a lost connection. */
-export function bookmark(left: Topic, user: User): Resumes {
-  const { discards, resets } = user;
-  const { reply, room, params } = left;
-  const { latest, epoch } = room;
-  const { acceptedKey } = params;
+/** The functions that borrowed params come from, so that a chain doesn't grow each time that a component is hidden. */
+const lenders = new WeakMap<() => Params, () => Params>();
 
-  return (topic, isNew) => {
-    if (user.discards !== discards) return false;
-    if (!isNew) return topic.params.acceptedKey === acceptedKey;
+/** Where a hidden component has left its topic. It continues there, as it would after a lost connection. */
+export class Bookmark {
+  /** That of the topic's params. */
+  readonly key: string | undefined;
+  readonly #makeParams: () => Params;
+  readonly #user: User;
+  readonly #discards: number;
+  readonly #resets: number;
+  readonly #reply: unknown;
+  readonly #state: ServerState | undefined;
+  readonly #epoch: string | undefined;
 
-    // Other params may select another tenant, which ends the lists.
-    topic.params.acceptedKey = acceptedKey;
-    topic.expectOtherParams();
+  constructor({ params, reply, room }: Topic, user: User) {
+    this.key = params.acceptedKey;
+    this.#makeParams = lenders.get(params.source.make) ?? params.source.make;
+    this.#user = user;
+    this.#discards = user.discards;
+    this.#resets = user.resets;
+    this.#reply = reply;
+    this.#state = room.latest;
+    this.#epoch = room.epoch;
+  }
+
+  get hasSameIdentity(): boolean {
+    return this.#user.discards === this.#discards;
+  }
+
+  /** The topic's params, for a component that has none besides its `since`. */
+  lendParams(getOwn: () => Params): () => Params {
+    const make = this.#makeParams;
+    const borrowed = (): Params => ({ ...make(), since: getOwn().since });
+    lenders.set(borrowed, make);
+    return borrowed;
+  }
+
+  /** Call it before the component subscribes. `newParams` are those of a topic that it creates. Returns whether it can continue. */
+  resume(topic: Topic, newParams: Params | undefined): boolean {
     // If the room has ended meanwhile, the pushes that were meant for it must not reach the next one.
-    topic.room.epoch = epoch;
+    if (newParams) topic.room.epoch = this.#epoch;
+
+    // Other params may select another tenant.
+    const key = newParams ? keyOf(newParams) : topic.params.acceptedKey;
+    if (key !== this.key) return false;
 
     // Without a state, the component would unmount its children, which lose what the user has typed.
-    if (user.resets === resets) {
-      topic.reply = reply;
-      if (latest !== undefined) topic.room.showKept(latest);
+    if (this.#user.resets === this.#resets && !topic.isJoined && !topic.room.hasState) {
+      topic.reply ??= this.#reply;
+      if (this.#state !== undefined) topic.room.showKept(this.#state);
     }
     return true;
-  };
+  }
 }

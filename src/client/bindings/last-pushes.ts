@@ -14,9 +14,9 @@ export function noteMove(topic: Topic): void {
   movedOn.add(topic.params.source);
 }
 
-/** Keeps the topic joined until these pushes have settled, even without a subscriber. */
-export function stayFor(socket: Socket, topic: Topic, pushes: readonly Push[]): void {
-  if (pushes.length === 0) return;
+/** Keeps the topic joined until these pushes have settled, even without a subscriber. The paused client of a hidden page may connect again. */
+export function stayFor(socket: Socket, topic: Topic, pushes: readonly Push[], isHidden = false): void {
+  if (pushes.length === 0 || (socket.isPaused && !isHidden)) return;
 
   const stay = () => unchanged(topic.params, socket.user.discards);
   topic.stays.add(stay);

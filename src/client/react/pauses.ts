@@ -20,8 +20,15 @@ export function pause(socket: Socket): void {
   else void Promise.all(waits).then(stop);
 }
 
-/** Rejects the pushes that have kept them joined. */
-export function leaveUnusedTopics(socket: Socket): void {
+/** Ends what the hidden components of a paused client have begun, and rejects their pushes. */
+export function abandon(socket: Socket): void {
+  if (!socket.isPaused) return;
+
+  for (const { subscribers } of socket.allTopics()) for (const { lease } of [...subscribers]) lease?.leave();
+  leaveUnusedTopics(socket);
+}
+
+function leaveUnusedTopics(socket: Socket): void {
   for (const topic of socket.allTopics()) if (topic.subscribers.size === 0) topic.leave();
 }
 
