@@ -24,6 +24,7 @@ const endpoint = createEndpoint({
   pubsub: postgresEngine({ url }),
   store: postgresStore({ url }),
   outbox: postgres({ url }),
+  rooms: { acceptDataLoss: true },
   secretKeyBase: "a".repeat(64),
   logger: false,
 });
