@@ -11,7 +11,13 @@
 const tokenize = (query) => {
   /** @type {[RegExp, string][]} What readers call things, and what the manual calls them. */
   const synonyms = [
-    [/\b(?:sign|log)(?:g?ing)?[ -]?(in|out)\b/gi, "sign $1"],
+    [/\b(?:sign(?:ing)?[ -]?|log-?)(in|out)\b/gi, "sign $1"],
+    // As two words, they can be about logs: "logging in production".
+    [
+      /\blog(?:ging)? in\b(?=\W*$| (?:with|using|via|as|to|and|or|page|form|(?:an? |the )?users?)\b)/gi,
+      "sign in",
+    ],
+    [/\blog(?:ging)? out\b(?! of memory)/gi, "sign out"],
     [/\bget(?:ting)? started\b/gi, "quickstart"],
     [/\bk8s\b/gi, "kubernetes"],
   ];
