@@ -4,7 +4,9 @@ import { describe, expect, test } from "vitest";
 import { accessibilityViolations } from "../support/browser/accessibility.js";
 import type { ChatPage } from "../support/chat/chat-page.js";
 import { type LocalChat, startLocalChat } from "../support/chat/local-chat.js";
+import type { Relay } from "../support/relay.js";
 import { requireChromium } from "../support/servers.js";
+import { gestures } from "../support/team-chat/gestures.js";
 import { until } from "../support/wait.js";
 
 const chromium = requireChromium();
@@ -18,6 +20,13 @@ async function stored({ endpoint }: LocalChat, chatName: string): Promise<string
 const chatNames = ({ page }: ChatPage) => page.locator(".chat-name").allTextContents();
 const untilSent = (tab: ChatPage) =>
   until(async () => (await tab.bodies(".pending")).length === 0, "no message is waiting");
+
+async function goOffline({ page }: ChatPage, relay: Relay): Promise<void> {
+  const retry = page.waitForRequest("**/session");
+  relay.cut();
+  relay.silence();
+  await retry;
+}
 
 describe.skipIf(chromium.missing)("a tab of the chat without a connection", () => {
   test("shows that its votes wait, and afterwards has the same order of messages as other tabs", async () => {
@@ -97,6 +106,73 @@ describe.skipIf(chromium.missing)("a tab of the chat without a connection", () =
     await untilSent(tab);
     expect(await stored(after, "lobby")).toEqual([`${name}: across a restart`]);
   });
+
+  test("keeps the order of its messages around a rename", async () => {
+    const chat = await startLocalChat(chromium.path);
+    const { tab, relay } = await chat.openRelayed();
+
+    await goOffline(tab, relay);
+    await tab.say("one");
+    await tab.rename("Hudhud");
+    await tab.say("two");
+
+    relay.heal();
+    await untilSent(tab);
+    expect(await stored(chat, "lobby")).toEqual(["Hudhud: one", "Hudhud: two"]);
+  });
+
+  test("stores a message once if its reply is lost before a rename", async () => {
+    const chat = await startLocalChat(chromium.path);
+    const { tab, relay } = await chat.openRelayed();
+    const name = await tab.name();
+
+    relay.dropAnswers();
+    await tab.say("one");
+    await until(async () => (await stored(chat, "lobby")).length === 1, "the message is stored");
+    await goOffline(tab, relay);
+    await tab.rename("Hudhud");
+
+    relay.heal();
+    await tab.say("two");
+    await untilSent(tab);
+    expect(await stored(chat, "lobby")).toEqual([`${name}: one`, "Hudhud: two"]);
+  });
+
+  test("repeats only an unsent vote for a server that no longer accepts its token", async () => {
+    const chat = await startLocalChat(chromium.path);
+    const { tab, relay } = await chat.openRelayed();
+    await tab.page.locator("#poll").waitFor();
+
+    // The page's next token is a new guest's, as after the old one has expired.
+    const response = await tab.page.request.post(`http://127.0.0.1:${chat.port}/session`, { data: {} });
+    await tab.page.route("**/session", (route) => route.fulfill({ response }));
+
+    relay.silence();
+    await tab.page.getByRole("button", { name: "Coffee" }).click();
+    await goOffline(tab, relay);
+    await tab.page.getByRole("button", { name: "Tea" }).click();
+    relay.heal();
+
+    await tab.page.locator("#poll-status:not(:empty)").waitFor();
+    expect(await tab.page.textContent("#poll-status")).toMatch(/Coffee may not .*: your session has ended/);
+    await tab.page.getByRole("button", { name: "Tea 1 vote" }).waitFor();
+    await tab.page.getByRole("button", { name: "Coffee 0 votes" }).waitFor();
+  });
+
+  test("asks before a reload from the moment that a message waits", async () => {
+    const { tab, relay } = await (await startLocalChat(chromium.path)).openRelayed();
+    const asks = () => tab.page.evaluate(`!dispatchEvent(new Event("beforeunload", { cancelable: true }))`);
+    // The client itself asks only once a reply is overdue.
+    await tab.page.clock.setFixedTime(Date.now());
+
+    relay.silence();
+    await tab.say("one");
+    expect(await asks()).toBe(true);
+
+    relay.heal();
+    await untilSent(tab);
+    await until(async () => !(await asks()), "the page may be left");
+  });
 });
 
 describe.skipIf(chromium.missing)("the page of the chat", () => {
@@ -121,6 +197,17 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
     expect(await page.inputValue("#body")).toBe("for the first");
   });
 
+  test("leaves only one chat for a slow double tap", async () => {
+    const tab = await (await startLocalChat(chromium.path)).open();
+    for (const name of ["a", "b", "c"]) await tab.enter(name);
+    const devTools = await tab.page.context().newCDPSession(tab.page);
+    await devTools.send("Emulation.setTouchEmulationEnabled", { enabled: true });
+
+    await gestures["a double tap"]?.(tab.page.getByLabel("Leave a"), "✕");
+    await tab.enter("d");
+    expect(await chatNames(tab)).toEqual(["lobby", "b", "c", "d"]);
+  });
+
   test("keeps a chat with a refused message until the user has hidden the message", async () => {
     const tab = await (await startLocalChat(chromium.path)).open("#refused");
     const { page } = tab;
@@ -141,7 +228,7 @@ describe.skipIf(chromium.missing)("the page of the chat", () => {
 
     await page.locator(".failed button").last().press("Enter");
     expect(await page.evaluate(() => document.activeElement?.id)).toBe("messages");
-    await page.getByLabel("Leave refused").click();
+    await page.getByLabel("Leave refused").press("Enter");
     expect(await chatNames(tab)).toEqual(["lobby"]);
   });
 

@@ -12,11 +12,27 @@ export function make<K extends keyof HTMLElementTagNameMap>(
   return element;
 }
 
-/** Creates a button that ignores the second click of a double click, because another row may have moved under the pointer by then. */
+const repeatMs = 500;
+/** A finger doesn't land on the same pixel twice. */
+const repeatPx = 32;
+let lastClick: MouseEvent | undefined;
+
+function isRepeat({ detail, x, y, timeStamp }: MouseEvent): boolean {
+  // `detail` counts the clicks in a row. It's 0 for a key, and can stay at 1 for taps.
+  if (detail !== 1 || lastClick === undefined) return detail > 1;
+
+  const isNear = Math.hypot(x - lastClick.x, y - lastClick.y) < repeatPx;
+  return isNear && timeStamp - lastClick.timeStamp < repeatMs;
+}
+
+/** Creates a button that ignores the second half of a double click or tap, because another row may have moved under the pointer by then. */
 export function button(properties: Partial<HTMLButtonElement>, clicked: () => void): HTMLButtonElement {
   const element = make("button", { type: "button", ...properties });
-  element.addEventListener("click", ({ detail }) => {
-    if (detail <= 1) clicked();
+  element.addEventListener("click", (event) => {
+    if (isRepeat(event)) return;
+
+    lastClick = event;
+    clicked();
   });
   return element;
 }

@@ -22,6 +22,8 @@ const nameSave = find("name-save", HTMLButtonElement);
 let chosenName = recallName();
 /** The guest name from the server. It is kept, so that a reconnect does not change it. */
 let guestName: string | undefined;
+/** Whether the token still has an earlier name. */
+let isTokenOutdated = false;
 
 const chats = new Map<string, Chat>();
 const session = new Session(() => chosenName ?? guestName);
@@ -61,6 +63,7 @@ function enter(name: string): Chat {
     outbox(chat) {
       if (chat === current) messages.showOutbox(chat);
       if (chat.isLeaving) continueLeaving(chat);
+      renewTokenIfDue();
     },
     dropped(chat) {
       if (chat === current) messages.dropped();
@@ -162,8 +165,21 @@ function saveName(): void {
 
   chosenName = name;
   rememberName(name);
-  connection.client.renewToken();
+  isTokenOutdated = true;
+  renewTokenIfDue();
   for (const chat of chats.values()) chat.rename(name);
+}
+
+/** A renewal with a new name ends the waiting pushes. If the server has one of them already, repeating it would store it twice. */
+function renewTokenIfDue(): void {
+  if (!isTokenOutdated || hasMessages("waiting")) return;
+
+  isTokenOutdated = false;
+  connection.client.renewToken();
+}
+
+function hasMessages(kind: "waiting" | "failed"): boolean {
+  return [...chats.values()].some(({ outbox }) => outbox.count(kind) > 0);
 }
 
 nameInput.addEventListener("input", () => {
@@ -185,6 +201,10 @@ function chatOfAddress(): string {
 }
 
 matchMedia("(max-width: 799px)").addEventListener("change", () => panel.hidePopover());
+// The client asks only about pushes that look stuck, and doesn't know the rest of an outbox.
+addEventListener("beforeunload", (event) => {
+  if (hasMessages("waiting") || hasMessages("failed")) event.preventDefault();
+});
 addEventListener("popstate", () => open(chatOfAddress()));
 document.addEventListener("visibilitychange", () => {
   // A phone can stop the page at once.

@@ -1,5 +1,6 @@
 import { ChannelError } from "simurgh/client";
 import { rememberOwn } from "./memory.js";
+import { isSameGuest } from "./same-guest.js";
 
 /** A message of this tab that hasn't come back from the server yet. */
 export interface Outgoing {
@@ -14,17 +15,12 @@ export interface Outgoing {
 
 type Push = (payload: { readonly id: string; readonly body: string }) => Promise<unknown>;
 
-/**
- * The client rejects waiting pushes when the name in the join or the user in the token changes. Here, it's still the same guest at the
- * same tab, with a new name or after the token has expired. An application with accounts must not send such a message again.
- */
-const sameGuestReasons: readonly unknown[] = ["params changed", "another user has signed in"];
-
 /** The messages that this tab has written in one chat. Each stays here until its broadcast gives it a place among the others. */
 export class Outbox {
   readonly #messages = new Map<string, Outgoing>();
   readonly #push: Push;
   readonly #changed: () => void;
+  #isSending = false;
 
   /** `changed` is called after each change. */
   constructor(push: Push, changed: () => void) {
@@ -46,20 +42,34 @@ export class Outbox {
     const message: Outgoing = { id: makeId(), body, state: { kind: "waiting" } };
     this.#messages.set(message.id, message);
     rememberOwn(message.id);
-    void this.send(message);
+    this.send(message);
   }
 
-  /** Sends a message of this outbox. Repeating it is safe, because pages recognize its id. */
-  async send(message: Outgoing): Promise<void> {
+  /** Queues a message of this outbox. Repeating it is safe, because pages recognize its id. */
+  send(message: Outgoing): void {
     this.#setState(message, { kind: "waiting" });
+    if (!this.#isSending) void this.#sendWaiting();
+  }
 
+  /** Sends one message at a time, so that none overtakes one that has to be repeated. */
+  async #sendWaiting(): Promise<void> {
+    const oldestWaiting = () => this.messages.find(({ state }) => state.kind === "waiting");
+
+    this.#isSending = true;
+    try {
+      for (let message = oldestWaiting(); message; message = oldestWaiting()) await this.#attempt(message);
+    } finally {
+      this.#isSending = false;
+    }
+  }
+
+  async #attempt(message: Outgoing): Promise<void> {
     try {
       await this.#push({ id: message.id, body: message.body });
       this.#setState(message, { kind: "accepted" });
     } catch (error) {
       if (!(error instanceof ChannelError)) throw error;
-      if (!this.#messages.has(message.id)) return;
-      if (error.status === "timeout" || sameGuestReasons.includes(error.reason)) return this.send(message);
+      if (error.status === "timeout" || isSameGuest(error)) return;
 
       const reason = error.issues[0]?.message ?? error.reason ?? "refused";
       this.#setState(message, { kind: "failed", reason });

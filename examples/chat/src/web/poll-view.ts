@@ -1,6 +1,8 @@
+import { ChannelError } from "simurgh/client";
 import type { Connection } from "./connection.js";
 import { find, make } from "./dom.js";
 import { numberText } from "./people-view.js";
+import { isSameGuest } from "./same-guest.js";
 
 const choices = ["Tea", "Coffee", "Juice"] as const;
 /** A vote is usually counted within this time, and then needs no notice. */
@@ -31,11 +33,15 @@ export function showPoll({ client }: Connection): void {
   });
 
   async function vote(choice: (typeof choices)[number]): Promise<void> {
-    status.textContent = "";
     try {
       await poll.push("vote", { choice });
-    } catch {
-      status.textContent = `Your vote for ${choice} was not confirmed.`;
+    } catch (error) {
+      if (!(error instanceof ChannelError)) throw error;
+      if (isSameGuest(error) && !error.mayHaveRun) return vote(choice);
+
+      const outcome = error.mayHaveRun ? "may not have been counted" : "wasn't counted";
+      const reason = isSameGuest(error) ? "your session has ended" : (error.reason ?? error.status);
+      status.textContent = `Your vote for ${choice} ${outcome}: ${reason}.`;
       offerReloadIfOutdated();
     }
   }
@@ -53,7 +59,10 @@ export function showPoll({ client }: Connection): void {
     const count = make("strong");
     const unit = make("span", { className: "unseen" });
     const button = make("button", { type: "button" }, `${choice} `, count, unit);
-    button.addEventListener("click", () => void vote(choice));
+    button.addEventListener("click", () => {
+      status.textContent = "";
+      void vote(choice);
+    });
     find("poll-choices", HTMLElement).append(button);
 
     poll.onState((votes) => {
