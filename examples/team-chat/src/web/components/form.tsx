@@ -1,9 +1,11 @@
 import { type ReactNode, useState } from "react";
 import { explain } from "../explain.js";
 
-type Props = {
+type Props<Result> = {
   /** Gets the values by the names of their inputs. */
-  onSubmit(values: Record<string, string>): unknown;
+  onSubmit(values: Record<string, string>): Result | Promise<Result>;
+  /** Follows a success, unless the user has closed the form or typed in it since. */
+  onDone?(result: Result): void;
   onEscape?(): void;
   children: ReactNode;
 };
@@ -12,20 +14,36 @@ function reveal(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: "nearest" });
 }
 
+function valuesOf(form: HTMLFormElement): Record<string, string> {
+  return Object.fromEntries(
+    [...new FormData(form)].map(([name, value]) => [name, String(value)]),
+  );
+}
+
 /** A form that clears itself if `onSubmit` succeeds, and otherwise says why it failed. */
-export function Form({ onSubmit, onEscape, children }: Props): ReactNode {
+export function Form<Result>({
+  onSubmit,
+  onDone,
+  onEscape,
+  children,
+}: Props<Result>): ReactNode {
   const [problem, setProblem] = useState<string>();
 
   async function submit(form: HTMLFormElement): Promise<void> {
     if (form.ariaBusy === "true") return;
 
-    const values = [...new FormData(form)].map(([name, value]) => [name, String(value)]);
+    const values = valuesOf(form);
     setProblem(undefined);
     form.ariaBusy = "true";
 
     try {
-      await onSubmit(Object.fromEntries(values));
-      form.reset();
+      const result = await onSubmit(values);
+      const isUnchanged = JSON.stringify(valuesOf(form)) === JSON.stringify(values);
+
+      if (form.isConnected && isUnchanged) {
+        form.reset();
+        onDone?.(result);
+      }
     } catch (cause) {
       setProblem(explain(cause));
     }

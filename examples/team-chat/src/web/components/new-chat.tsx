@@ -9,18 +9,26 @@ export function NewChat({ inbox, onCreated }: Props): ReactNode {
   // An attempt without a reply may have worked, so the same title gets the same id again.
   const unconfirmed = useRef<{ chatId: string; title: string }>(undefined);
 
-  async function create(title: string): Promise<void> {
+  /** Returns the chat's id, unless the user has gone elsewhere meanwhile. */
+  async function create(title: string): Promise<string | undefined> {
+    const [focus, address] = [document.activeElement, location.hash];
+
     if (unconfirmed.current?.title !== title)
       unconfirmed.current = { chatId: crypto.randomUUID(), title };
     const chat = unconfirmed.current;
 
     await inbox.push("create_chat", chat);
     unconfirmed.current = undefined;
-    onCreated(chat.chatId);
+
+    const hasStayed = document.activeElement === focus && location.hash === address;
+    return hasStayed ? chat.chatId : undefined;
   }
 
   return (
-    <Form onSubmit={({ title = "" }) => create(title.trim())}>
+    <Form
+      onSubmit={({ title = "" }) => create(title.trim())}
+      onDone={(chatId) => chatId && onCreated(chatId)}
+    >
       <input
         name="title"
         aria-label="New chat"

@@ -13,17 +13,17 @@ export function StoredMessage({ inbox, message, user }: Props): ReactNode {
   const [isEditing, setIsEditing] = useState(false);
   const isOwn = author === user;
   const stopEditing = () => setIsEditing(false);
-
-  async function change(body: string | null): Promise<void> {
-    await inbox.push("edit", { chatId, id, body });
-    stopEditing();
-  }
+  const change = (body: string | null) => inbox.push("edit", { chatId, id, body });
 
   if (body === null) return null;
 
   // The editor has no Delete button, so no stray key can reach it.
   const editor = (
-    <Form onSubmit={({ body = "" }) => change(body)} onEscape={stopEditing}>
+    <Form
+      onSubmit={({ body = "" }) => change(body)}
+      onDone={stopEditing}
+      onEscape={stopEditing}
+    >
       <input
         ref={focusOnMount}
         name="body"
