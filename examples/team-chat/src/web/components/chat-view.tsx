@@ -2,6 +2,7 @@ import { type ReactNode, useState } from "react";
 import type { Client } from "simurgh/client";
 import type { App } from "../../setup/server.js";
 import type { Chat } from "../../shared.js";
+import { useIsNarrow } from "../browser/use-is-narrow.js";
 import { useScroll } from "../browser/use-scroll.js";
 import type { Inbox } from "../use-chats.js";
 import { useMarkRead } from "../use-mark-read.js";
@@ -33,7 +34,8 @@ export function ChatView(props: Props): ReactNode {
 
   // A phone shows the members instead of the messages. A wide window always shows both.
   const [showsMembers, setShowsMembers] = useState(false);
-  useMarkRead(inbox, chat, scroll.isAtEnd ? (messages?.at(-1)?.seq ?? 0) : 0);
+  const isCovered = useIsNarrow() && showsMembers;
+  useMarkRead(inbox, chat, scroll.isAtEnd && !isCovered ? (messages?.at(-1)?.seq ?? 0) : 0);
 
   // A page can bring a message before the reply to its push does.
   const storedIds = new Set(messages?.map(({ id }) => id));
