@@ -1,12 +1,21 @@
 /** Every way in which the team chat could lose what a user has typed, or send it twice. */
 import { join } from "node:path";
-import { describe, expect, test } from "vitest";
+import pg from "pg";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { developmentSecret } from "../../examples/team-chat/src/setup/development-secret.js";
 import { phoenixToken } from "../../src/index.js";
 import { requireChromium, requireServer } from "../support/servers.js";
 import { useTeamChat } from "../support/team-chat/team-chat.js";
 import { TeamTab } from "../support/team-chat/team-tab.js";
-import { connectAs, createChat, listChats, newName, storedLines } from "../support/team-chat/team-user.js";
+import {
+  connectAs,
+  createChat,
+  listChats,
+  newName,
+  password,
+  postSignIn,
+  storedLines,
+} from "../support/team-chat/team-user.js";
 
 const chromium = requireChromium();
 const postgres = requireServer("pg_ctlcluster");
@@ -36,6 +45,13 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat's drafts an
 
     const lines = bodies.map((body) => `${tab.user}: ${body}`);
     return { tab, ada: tab.user, grace, chatId, lines };
+  }
+
+  async function connectToDatabase(): Promise<pg.Client> {
+    const client = new pg.Client(server.env.DATABASE_URL);
+    await client.connect();
+    onTestFinished(() => client.end());
+    return client;
   }
 
   async function write(tab: TeamTab): Promise<void> {
@@ -123,10 +139,11 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat's drafts an
     },
 
     async "damaged entries in the storage"(tab) {
-      await tab.page.evaluate((user) => {
-        localStorage.setItem(`team-chat/${user}/unsent/a`, "{");
-        localStorage.setItem(`team-chat/${user}/unsent/b`, '{"body":5}');
-      }, tab.user);
+      await tab.page.evaluate(() => {
+        const { accountId } = JSON.parse(String(sessionStorage.getItem("session")));
+        localStorage.setItem(`team-chat/${accountId}/unsent/a`, "{");
+        localStorage.setItem(`team-chat/${accountId}/unsent/b`, '{"body":5}');
+      });
       await reload(tab);
       return tab;
     },
@@ -227,6 +244,91 @@ describe.skipIf(chromium.missing || postgres.missing)("the team chat's drafts an
 
     await expectKept(tab, [...lines, "unsent: A \u0007 bell"]);
     await tab.page.getByRole("alert").getByText("control character").waitFor();
+  });
+
+  test("stay refused after a reload, until Retry", async () => {
+    const { tab, ada, grace, chatId } = await openChat();
+    await tab.goOffline();
+    await tab.submit("Message", "Refused");
+    await grace.inbox.push("remove_member", { chatId, name: ada });
+    tab.goOnline();
+    await tab.message("Refused").getByText("Retry").waitFor();
+    await grace.inbox.push("add_member", { chatId, name: ada });
+
+    await tab.page.reload();
+    await tab.say("Later");
+    expect(await storedLines(grace, chatId)).toEqual([`${ada}: Later`]);
+
+    await tab.click("Retry");
+    await tab.message("Refused").getByText("Sent ").waitFor();
+    expect(await tab.page.evaluate("localStorage.length")).toBe(0);
+  });
+
+  test("don't wait for a message that keeps crashing its handler", async () => {
+    const { tab, lines } = await openChat();
+    const database = await connectToDatabase();
+    await database.query("alter table chat_messages add constraint no_poison check (body <> 'Poison')");
+
+    await tab.submit("Message", "Poison");
+    await write(tab);
+    await expectKept(tab, [...lines, "unsent: Poison"]);
+    expect(await tab.page.getByRole("alert").textContent()).toContain("failed to process");
+
+    await database.query("alter table chat_messages drop constraint no_poison");
+    await tab.click("Retry");
+    await tab.message("Poison").getByText("Sent ").waitFor();
+  });
+
+  test("outlast an outage of the database, however many attempts fail", async () => {
+    const { tab, ada } = await openChat();
+    const database = await connectToDatabase();
+    const failures = () => tab.frames.filter((frame) => /database isn't|channel_crashed/.test(frame)).length;
+
+    // A database can only be closed from another one.
+    const admin = new pg.Client(String(server.env.DATABASE_URL).replace(/\/postgres(?=\?|$)/, "/template1"));
+    await admin.connect();
+    onTestFinished(() => admin.end());
+    await admin.query("alter database postgres allow_connections false");
+    try {
+      await database.query(
+        "select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'team-chat'",
+      );
+      await tab.submit("Message", "Patient");
+      await expect.poll(failures, soon).toBeGreaterThan(3);
+    } finally {
+      await admin.query("alter database postgres allow_connections true");
+    }
+
+    await expect.poll(() => tab.messages(), soon).toEqual([`${ada}: Patient`]);
+  });
+
+  test("aren't shown to a new account with the same name", async () => {
+    const { tab, ada } = await openChat();
+    await writeOffline(tab);
+    await tab.click("Sign out");
+
+    const database = await connectToDatabase();
+    for (const table of ["members", "users"])
+      await database.query(`delete from ${table} where name = $1`, [ada]);
+    tab.goOnline();
+    await tab.signInAs(ada);
+
+    await tab.createChat("Fresh", []);
+    expect(Object.keys(await tab.unread())).toEqual(["Fresh"]);
+  });
+
+  test("work with a database whose accounts have no ids yet", async () => {
+    const name = newName("ada");
+    await postSignIn(server.port, name, password);
+    await server.stop();
+    await (await connectToDatabase()).query("alter table users drop column account_id");
+    await server.start();
+
+    const tab = await TeamTab.signIn(chromium.path, server.port, name);
+    await tab.createChat("Old", []);
+    await tab.composer.fill("A draft");
+    await tab.page.reload();
+    await expectKept(tab, []);
   });
 
   test.each([

@@ -5,6 +5,9 @@ export const unreadMax = 100;
 export const bodyLengthMax = 2_000;
 export const titleLengthMax = 60;
 
+/** The reason in a reply that is no refusal: the same push will work later. */
+export const databaseAway = "The database isn't available.";
+
 export type Message = {
   chatId: string;
   id: string;
@@ -32,4 +35,10 @@ export type Chat = {
 
 export type Events = { message: Message; chats_changed: Record<string, never> };
 
-export type Session = { user: string; token: string; expiresAtMs: number };
+export type Session = {
+  user: string;
+  /** Unlike the name, no later account and no other database has it. */
+  accountId: string;
+  token: string;
+  expiresAtMs: number;
+};

@@ -8,6 +8,7 @@ import { db } from "../setup/database.js";
 import { type Events, type Message, pageSize } from "../shared.js";
 import { listChats } from "./chats.js";
 import { changeChat, isMember, notAMember, tellMembers } from "./members.js";
+import { replyIfOutage } from "./outages.js";
 import { atSeq, atVersion, edit, member, newChat, newMessage } from "./payloads.js";
 
 const columns = `chat_id as "chatId", id, seq, version, author, body,
@@ -46,7 +47,7 @@ export const inbox = channel<Events, { user: string }>()
 
       await tellMembers(tx, chatId, "message", rows[0]);
       return rows[0];
-    });
+    }).catch(replyIfOutage);
     if (!("seq" in sent)) return sent;
 
     // The broadcast comes after the reply, and the sender's message must not blink meanwhile.

@@ -4,10 +4,20 @@ do $$ begin
 perform pg_advisory_xact_lock(hashtext('team chat'));
 -- A role named `simurgh` would otherwise create them in Simurgh's schema.
 if current_schema() = 'simurgh' then set local search_path = public; end if;
-if to_regclass('chat_messages') is not null then return; end if;
+
+if to_regclass('chat_messages') is not null then
+  -- Older databases lack this column. Asking first avoids a lock on the table at each start.
+  perform from pg_attribute where attrelid = 'users'::regclass and attname = 'account_id';
+  if not found then
+    alter table users add column account_id uuid not null default gen_random_uuid();
+  end if;
+  return;
+end if;
 
 create table users (
   name text primary key,
+  -- The browser stores the user's unsent text under this id.
+  account_id uuid not null default gen_random_uuid(),
   salt text not null,
   password_hash text not null,
   seen_at timestamptz not null default now()

@@ -51,6 +51,7 @@ export default function app({ secretKeyBase }: NodeContext): Endpoint {
 
     const session: Session = {
       user: result.user,
+      accountId: result.accountId,
       // The server counts in whole seconds, so it may refuse the token a second early.
       expiresAtMs: Date.now() + (tokenLifetimeS - 1) * 1_000,
       token: tokens.sign(result.user, { maxAgeSeconds: tokenLifetimeS }),

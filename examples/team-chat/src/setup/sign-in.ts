@@ -16,7 +16,7 @@ export const userName = z
 const password = z.string().min(8, "Enter a password of at least 8 characters.");
 const form = z.object({ name: userName, password });
 
-type Result = { user: string } | { problem: string };
+type Result = { user: string; accountId: string } | { problem: string };
 
 const hashOf = promisify<string, string, number, Buffer>(scrypt);
 
@@ -32,15 +32,17 @@ export async function signIn(request: IncomingMessage): Promise<Result> {
 
   const newSalt = randomUUID();
   const newHash = await hashOf(data.password, newSalt, 32);
-  const { rows } = await db.query<{ salt: string; hash: string }>(
+  const { rows } = await db.query<{ id: string; salt: string; hash: string }>(
     `insert into users (name, salt, password_hash) values ($1, $2, $3)
-     on conflict (name) do update set name = users.name returning salt, password_hash as hash`,
+     on conflict (name) do update set name = users.name
+     returning account_id as id, salt, password_hash as hash`,
     [data.name, newSalt, newHash.toString("hex")],
   );
   const [account] = rows;
   if (!account) throw new Error("no account was returned");
 
   const hash = await hashOf(data.password, account.salt, 32);
-  if (timingSafeEqual(hash, Buffer.from(account.hash, "hex"))) return { user: data.name };
+  if (timingSafeEqual(hash, Buffer.from(account.hash, "hex")))
+    return { user: data.name, accountId: account.id };
   return { problem: "That password is wrong. Try again, or choose another name." };
 }

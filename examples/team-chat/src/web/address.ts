@@ -2,8 +2,14 @@
 import { useSyncExternalStore } from "react";
 
 function onAddressChange(listener: () => void): () => void {
-  addEventListener("hashchange", listener);
-  return () => removeEventListener("hashchange", listener);
+  function onChange(): void {
+    // The user is going elsewhere, so the next chat may take the focus.
+    if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
+    listener();
+  }
+
+  addEventListener("hashchange", onChange);
+  return () => removeEventListener("hashchange", onChange);
 }
 
 export function useOpenChatId(): string | undefined {

@@ -3,7 +3,12 @@ import * as z from "zod/mini";
 import type { Session } from "../shared.js";
 import { parseStored } from "./parse.js";
 
-const schema = z.object({ user: z.string(), token: z.string(), expiresAtMs: z.number() });
+const schema = z.object({
+  user: z.string(),
+  accountId: z.string(),
+  token: z.string(),
+  expiresAtMs: z.number(),
+});
 
 export function loadSession(): Session | undefined {
   try {

@@ -1,5 +1,5 @@
 /** Texts that outlast the page, and that all tabs share. They're in `localStorage`. */
-import { useMemo, useSyncExternalStore } from "react";
+import { createContext, use, useMemo, useSyncExternalStore } from "react";
 
 /** What the browser has refused to store. It lasts as long as the page. */
 const unsaved = new Map<string, string>();
@@ -63,7 +63,9 @@ export function useHasUnsaved(prefix: string): boolean {
   return useSyncExternalStore(subscribe, hasUnsaved);
 }
 
-/** Every key begins with its user, so nobody else in this browser sees or sends the text. */
-export function prefixOf(user: string): string {
-  return `team-chat/${user}/`;
+export const AccountId = createContext("");
+
+/** Every key begins with its account, so nobody else in this browser sees or sends the text. */
+export function usePrefix(): string {
+  return `team-chat/${use(AccountId)}/`;
 }

@@ -1,4 +1,4 @@
-import { prefixOf, store, useStored } from "./storage.js";
+import { store, usePrefix, useStored } from "./storage.js";
 
 export type Drafts = {
   byChatId: ReadonlyMap<string, string>;
@@ -7,7 +7,7 @@ export type Drafts = {
 };
 
 /** What the user has typed and not sent: one text for each chat, the same in all tabs. */
-export function useDrafts(user: string): Drafts {
-  const prefix = `${prefixOf(user)}draft/`;
+export function useDrafts(): Drafts {
+  const prefix = `${usePrefix()}draft/`;
   return { byChatId: useStored(prefix), set: (chatId, text) => store(prefix + chatId, text) };
 }

@@ -1,34 +1,39 @@
-import { useEffect, useEffectEvent, useState } from "react";
+import { useEffect, useEffectEvent, useRef, useState } from "react";
 import { useEvent } from "simurgh/react";
-import { explain, isRefusal } from "./explain.js";
+import { explain, isCrash, isRefusal } from "./explain.js";
 import type { Inbox } from "./use-chats.js";
 import { type Unsent, type UnsentList, useUnsent } from "./use-unsent.js";
 
 const retryMs = 1_000;
+/** After this many crashes, a message has failed, and no longer holds up the later ones. */
+const crashesMax = 3;
 
 export type Sending = UnsentList & {
   /** Whether the messages are waiting for the connection or the server to come back. */
   isStalled: boolean;
-  /** Why the server has refused a message, by its id. It's skipped until `retry`. */
-  refusals: Record<string, string>;
-  retry(id: string): void;
 };
 
 /**
  * Sends the user's unsent messages one at a time, so none overtakes another. Several tabs may
  * send the same message, because its id keeps it from being stored twice.
  */
-export function useSending(inbox: Inbox, user: string): Sending {
-  const unsent = useUnsent(user);
-  const [refusals, setRefusals] = useState<Record<string, string>>({});
+export function useSending(inbox: Inbox): Sending {
+  const unsent = useUnsent();
   const [failedId, setFailedId] = useState<string>();
+  const crashes = useRef({ id: "", count: 0 });
 
   const isJoined = inbox.status === "joined";
-  const next = unsent.messages.find(({ id }) => !(id in refusals));
+  const next = unsent.messages.find(({ id }) => !unsent.refusals.has(id));
   const nextId = isJoined ? next?.id : undefined;
 
   // A message can be stored although its reply was lost.
   useEvent(inbox, "message", ({ id }) => unsent.remove(id));
+
+  function countCrash(id: string): void {
+    const count = crashes.current.id === id ? crashes.current.count + 1 : 1;
+    crashes.current = { id, count: count % crashesMax };
+    if (count === crashesMax) unsent.refuse(id, "The server failed to process this message.");
+  }
 
   async function send(message: Unsent, signal: AbortSignal): Promise<void> {
     const { chatId, id, body } = message;
@@ -38,7 +43,9 @@ export function useSending(inbox: Inbox, user: string): Sending {
       unsent.remove(id);
     } catch (cause) {
       if (signal.aborted) return;
-      if (isRefusal(cause)) return setRefusals((all) => ({ ...all, [id]: explain(cause) }));
+      if (isRefusal(cause)) return unsent.refuse(id, explain(cause));
+      // A crash ends the channel, and the rejoin starts the next attempt.
+      if (isCrash(cause)) return countCrash(id);
 
       console.warn("will retry:", cause);
       setFailedId(id);
@@ -59,7 +66,5 @@ export function useSending(inbox: Inbox, user: string): Sending {
   return {
     ...unsent,
     isStalled: next !== undefined && (!isJoined || next.id === failedId),
-    refusals,
-    retry: (id) => setRefusals(({ [id]: _retried, ...others }) => others),
   };
 }

@@ -1,7 +1,7 @@
 import { useMemo } from "react";
 import * as z from "zod/mini";
 import { parseStored } from "./parse.js";
-import { prefixOf, store, useStored } from "./storage.js";
+import { store, usePrefix, useStored } from "./storage.js";
 
 /** The limit for all unsent messages of one user. */
 const unsentBytesMax = 200_000;
@@ -19,15 +19,21 @@ export type Unsent = z.infer<typeof schema>;
 export type UnsentList = {
   /** The oldest is first. */
   messages: Unsent[];
+  /** Why a message has failed, by its id. No tab sends it until `retry`. */
+  refusals: ReadonlyMap<string, string>;
   /** Throws if the list is full. */
   add(chatId: string, body: string): void;
   remove(id: string): void;
+  refuse(id: string, reason: string): void;
+  retry(id: string): void;
 };
 
 /** Each message has its own key and never changes, so tabs can't overwrite each other. */
-export function useUnsent(user: string): UnsentList {
-  const prefix = `${prefixOf(user)}unsent/`;
+export function useUnsent(): UnsentList {
+  const prefix = `${usePrefix()}unsent/`;
   const stored = useStored(prefix);
+  const refusalPrefix = `${usePrefix()}refusal/`;
+  const refusals = useStored(refusalPrefix);
 
   const messages = useMemo(() => {
     const parsed = [...stored.values()].flatMap((json) => parseStored(schema, json) ?? []);
@@ -44,5 +50,18 @@ export function useUnsent(user: string): UnsentList {
     store(prefix + id, json);
   }
 
-  return { messages, add, remove: (id) => store(prefix + id, "") };
+  function remove(id: string): void {
+    // In the other order, another tab could send the message in between.
+    store(prefix + id, "");
+    store(refusalPrefix + id, "");
+  }
+
+  return {
+    messages,
+    refusals,
+    add,
+    remove,
+    refuse: (id, reason) => store(refusalPrefix + id, reason),
+    retry: (id) => store(refusalPrefix + id, ""),
+  };
 }

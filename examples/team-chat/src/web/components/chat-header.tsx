@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import { openChat } from "../address.js";
-import { focusOnMount } from "./focus.js";
+import { focusIfIdle } from "./focus.js";
 
 type Props = { title: string; children?: ReactNode };
 
@@ -10,7 +10,7 @@ export function ChatHeader({ title, children }: Props): ReactNode {
       <button type="button" onClick={() => openChat(undefined)}>
         Close
       </button>
-      <h2 ref={focusOnMount} tabIndex={-1}>
+      <h2 ref={focusIfIdle} tabIndex={-1}>
         {title}
       </h2>
       {children}

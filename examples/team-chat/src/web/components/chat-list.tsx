@@ -3,12 +3,12 @@ import { type Chat, unreadMax } from "../../shared.js";
 import { useDrafts } from "../use-drafts.js";
 import type { Sending } from "../use-sending.js";
 
-type Props = { chats: Chat[]; openId: string | undefined; user: string; sending: Sending };
+type Props = { chats: Chat[]; openId: string | undefined; sending: Sending };
 
-export function ChatList({ chats, openId, user, sending }: Props): ReactNode {
-  const drafts = useDrafts(user).byChatId;
+export function ChatList({ chats, openId, sending }: Props): ReactNode {
+  const drafts = useDrafts().byChatId;
   const stuck = sending.messages.filter(
-    ({ id }) => sending.isStalled || id in sending.refusals,
+    ({ id }) => sending.isStalled || sending.refusals.has(id),
   );
   const stuckIds = new Set(stuck.map(({ chatId }) => chatId));
 

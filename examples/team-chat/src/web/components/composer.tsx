@@ -4,6 +4,7 @@ import { useChannel, useOthers, useSetPresence } from "simurgh/react";
 import type { App } from "../../setup/server.js";
 import { bodyLengthMax } from "../../shared.js";
 import { useDrafts } from "../use-drafts.js";
+import { focusIfIdle } from "./focus.js";
 import { Form } from "./form.js";
 
 /** How long someone counts as typing after their last key. */
@@ -18,11 +19,11 @@ type Props = {
 
 /** On a touch screen, the focus would open the keyboard over the messages. */
 function focusUnlessTouch(input: HTMLInputElement | null): void {
-  if (!matchMedia("(pointer: coarse)").matches) input?.focus();
+  if (!matchMedia("(pointer: coarse)").matches) focusIfIdle(input);
 }
 
 export function Composer({ client, chatId, user, onSend }: Props): ReactNode {
-  const drafts = useDrafts(user);
+  const drafts = useDrafts();
   const typing = useChannel(client, `typing:${chatId}`);
   const setTyping = useSetPresence(typing);
   const typingTimer = useRef<number>(undefined);

@@ -6,12 +6,12 @@ import { ChatHeader } from "./chat-header.js";
 import { MessageList, Row } from "./message-list.js";
 import { UnsentMessages } from "./unsent-messages.js";
 
-type Props = { chatId: string; user: string; sending: Sending; isLoading: boolean };
+type Props = { chatId: string; sending: Sending; isLoading: boolean };
 
 /** A chat that isn't in the user's list, with the text that they have left in it. */
-export function MissingChat({ chatId, user, sending, isLoading }: Props): ReactNode {
+export function MissingChat({ chatId, sending, isLoading }: Props): ReactNode {
   const { listRef } = useScroll();
-  const drafts = useDrafts(user);
+  const drafts = useDrafts();
   const draft = drafts.byChatId.get(chatId);
   const unsent = sending.messages.filter((message) => message.chatId === chatId);
 

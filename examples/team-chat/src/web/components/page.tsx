@@ -5,6 +5,7 @@ import { openChat } from "../address.js";
 import { ignoreRepeats } from "../browser/ignore-repeats.js";
 import { keepFocus } from "../browser/keep-focus.js";
 import { loadSession, saveSession, whyRefused } from "../session.js";
+import { AccountId } from "../storage.js";
 import { SignIn } from "./sign-in.js";
 import { Workspace } from "./workspace.js";
 
@@ -30,7 +31,11 @@ function Page(): ReactNode {
   }
 
   if (!session) return <SignIn refused={refused} onSignIn={changeSession} />;
-  return <Workspace session={session} onSignOut={onSignOut} onRefused={onRefused} />;
+  return (
+    <AccountId value={session.accountId}>
+      <Workspace session={session} onSignOut={onSignOut} onRefused={onRefused} />
+    </AccountId>
+  );
 }
 
 const root = document.getElementById("root");

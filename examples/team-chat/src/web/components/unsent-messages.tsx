@@ -6,7 +6,7 @@ import { Row } from "./message-list.js";
 type Props = { messages: Unsent[]; sending: Sending };
 
 export function UnsentMessages({ messages, sending }: Props): ReactNode {
-  const isWaiting = sending.isStalled && messages.some(({ id }) => !(id in sending.refusals));
+  const isWaiting = sending.isStalled && messages.some(({ id }) => !sending.refusals.has(id));
 
   return (
     <>
@@ -26,7 +26,7 @@ export function UnsentMessages({ messages, sending }: Props): ReactNode {
 type MessageProps = { message: Unsent; sending: Sending };
 
 function UnsentMessage({ message: { id, body }, sending }: MessageProps): ReactNode {
-  const refusal = sending.refusals[id];
+  const refusal = sending.refusals.get(id);
 
   return (
     <Row className="own unsent">

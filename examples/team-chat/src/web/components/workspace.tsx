@@ -3,7 +3,7 @@ import { useChannel, useClient, useConnectionError, usePresence } from "simurgh/
 import type { App } from "../../setup/server.js";
 import type { Session } from "../../shared.js";
 import { openChat, useOpenChatId } from "../address.js";
-import { prefixOf, useHasUnsaved } from "../storage.js";
+import { useHasUnsaved, usePrefix } from "../storage.js";
 import { useChats } from "../use-chats.js";
 import { useSending } from "../use-sending.js";
 import { ChatList } from "./chat-list.js";
@@ -23,8 +23,8 @@ export function Workspace({ session, onSignOut, onRefused }: Props): ReactNode {
   const inbox = useChannel(client, `inbox:${user}`, {}, { timeoutMs });
   const online = usePresence(useChannel(client, "online")).map(({ key }) => key);
   const { chats, reload } = useChats(inbox);
-  const sending = useSending(inbox, user);
-  const hasUnsaved = useHasUnsaved(prefixOf(user));
+  const sending = useSending(inbox);
+  const hasUnsaved = useHasUnsaved(usePrefix());
 
   const isRefused = useConnectionError(client)?.isRefused;
   useEffect(() => {
@@ -51,7 +51,7 @@ export function Workspace({ session, onSignOut, onRefused }: Props): ReactNode {
 
     const isLoading = !chats || openId === createdId;
     return (
-      <MissingChat chatId={openId} user={user} sending={sending} isLoading={isLoading} />
+      <MissingChat key={openId} chatId={openId} sending={sending} isLoading={isLoading} />
     );
   }
 
@@ -73,7 +73,7 @@ export function Workspace({ session, onSignOut, onRefused }: Props): ReactNode {
 
       <nav aria-label="Chats" tabIndex={-1}>
         <NewChat inbox={inbox} onCreated={onCreated} />
-        {chats && <ChatList chats={chats} openId={openId} user={user} sending={sending} />}
+        {chats && <ChatList chats={chats} openId={openId} sending={sending} />}
       </nav>
 
       <main tabIndex={-1}>{content()}</main>
