@@ -1,7 +1,8 @@
 /** Binary and intercepted events get their position in a frame of its own. */
 
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ChannelContext, channel, socket } from "../../src/index.js";
+import { systemClock } from "../../src/system/clock.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { tappedClient } from "../support/clients/tapped-client.js";
 import { until } from "../support/wait.js";
@@ -83,13 +84,16 @@ describe.each(Object.entries(kinds))("%s", (_name, { intercept, isBinary = false
 });
 
 it("a busy node doesn't repeat the intercepted events that wait for a later turn when a handle asks for the history", async () => {
-  const blocker = new Int32Array(new SharedArrayBuffer(4));
+  let workedMs = 0;
+  const { monotonic } = systemClock;
+  const clock = vi.spyOn(systemClock, "monotonic").mockImplementation(() => monotonic() + workedMs);
+  onTestFinished(() => clock.mockRestore());
   const slow = channel<Events>()
     .history("said", "plain")
     .join()
     .intercept("said", (ch, said) => {
       // Longer than the node intercepts in one turn.
-      Atomics.wait(blocker, 0, 0, 12);
+      workedMs += 12;
       ch.push("said", said);
     });
   const app = socket().channel("chat:*", slow);
