@@ -400,3 +400,77 @@ it("a layout effect's push survives until the first subscription, which React ma
   await until(() => calls.length > 0, "the push");
   expect(await calls[0]).toBe(1);
 });
+
+describe("a hidden component beside others", () => {
+  const [a, b] = [{ team: "a" }, { team: "b" }];
+
+  async function openMembers() {
+    const opened = await openPage(({ client }) => hooks.useChannel(client, "chat", a).status);
+    const channels: Record<string, { push(event: string): Promise<unknown>; rejoin(): Promise<unknown> }> =
+      {};
+    function Member({ name, topic, params }: { name: string; topic: string; params: unknown }) {
+      channels[name] = hooks.useChannel(opened.client, topic as "chat", params as never);
+      return null;
+    }
+    const member = (name: string, params?: unknown, topic = "chat") =>
+      createElement(Member, { key: name, name, topic, params });
+    const render = (mode: "visible" | "hidden", inside: ReactNode[], outside: ReactNode[] = []) =>
+      opened.page.render([createElement(Activity, { key: "page", mode, children: inside }), ...outside]);
+    const call = (name: string, event = "team") =>
+      outcomeOf(channels[name]?.push(event) ?? Promise.resolve());
+
+    await opened.renderHidden();
+    return { ...opened, channels, member, render, call };
+  }
+
+  it("doesn't bring back the params of a component that is gone", async () => {
+    const { member, render, call } = await openMembers();
+    await render("visible", [member("header"), member("old", a)]);
+    expect(await call("header")).toBe("a");
+    await render("hidden", [member("header"), member("old", a)]);
+
+    await render("visible", [member("header"), member("new", b)]);
+    expect(await call("new")).toBe("b");
+  });
+
+  it("neither moves a visible one to its team, nor pushes for that one's team after a sign-in", async () => {
+    const { client, session, channels, member, render, call } = await openMembers();
+    await render("visible", [member("hidden", a)]);
+    await call("hidden");
+    await render("hidden", [member("hidden", a)], [member("visible", b)]);
+
+    await expect(channels.hidden?.rejoin()).rejects.toThrow("closed");
+    expect(await call("visible")).toBe("b");
+
+    session.user = "bob";
+    await client.renewToken();
+    expect([await call("visible"), await call("hidden")]).toEqual(["b", "params changed"]);
+  });
+
+  it("doesn't push into the next room, which a visible one has joined", async () => {
+    const { endpoint, member, render, call } = await openMembers();
+    const counter = (name: string) => member(name, undefined, "counter");
+    await render("visible", [counter("hidden")]);
+    await call("hidden", "add");
+    await render("hidden", [counter("hidden")]);
+    await endpoint.room("counter").call("end");
+
+    await render("hidden", [counter("hidden")], [counter("visible")]);
+    expect([await call("visible", "add"), await call("hidden", "add")]).toEqual([1, "room ended"]);
+  });
+
+  it("joins again after its params function has thrown in a push", async () => {
+    const { member, render, call } = await openMembers();
+    let team: object | undefined = a;
+    const page = [member("page", () => team ?? JSON.parse("{"))];
+    await render("visible", page);
+    await call("page");
+    await render("hidden", page);
+
+    team = undefined;
+    expect(() => call("page")).toThrow(SyntaxError);
+    team = a;
+    await render("visible", page);
+    expect(await call("page")).toBe("a");
+  });
+});

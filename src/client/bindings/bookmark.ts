@@ -11,23 +11,24 @@ const lenders = new WeakMap<() => Params, () => Params>();
 export class Bookmark {
   /** That of the topic's params. */
   readonly key: string | undefined;
-  readonly #makeParams: () => Params;
+  readonly epoch: string | undefined;
+  /** Where the topic had its params from. */
+  readonly makeParams: () => Params;
   readonly #user: User;
   readonly #discards: number;
   readonly #resets: number;
   readonly #reply: unknown;
   readonly #state: ServerState | undefined;
-  readonly #epoch: string | undefined;
 
   constructor({ params, reply, room }: Topic, user: User) {
     this.key = params.acceptedKey;
-    this.#makeParams = lenders.get(params.source.make) ?? params.source.make;
+    this.makeParams = lenders.get(params.source.make) ?? params.source.make;
     this.#user = user;
     this.#discards = user.discards;
     this.#resets = user.resets;
     this.#reply = reply;
     this.#state = room.latest;
-    this.#epoch = room.epoch;
+    this.epoch = room.epoch;
   }
 
   get hasSameIdentity(): boolean {
@@ -36,7 +37,7 @@ export class Bookmark {
 
   /** The topic's params, for a component that has none besides its `since`. */
   lendParams(getOwn: () => Params): () => Params {
-    const make = this.#makeParams;
+    const make = this.makeParams;
     const borrowed = (): Params => ({ ...make(), since: getOwn().since });
     lenders.set(borrowed, make);
     return borrowed;
@@ -45,7 +46,7 @@ export class Bookmark {
   /** Call it before the component subscribes. `newParams` are those of a topic that it creates. Returns whether it can continue. */
   resume(topic: Topic, newParams: Params | undefined): boolean {
     // If the room has ended meanwhile, the pushes that were meant for it must not reach the next one.
-    if (newParams) topic.room.epoch = this.#epoch;
+    if (newParams) topic.room.epoch = this.epoch;
 
     // Other params may select another tenant.
     const key = newParams ? keyOf(newParams) : topic.params.acceptedKey;
