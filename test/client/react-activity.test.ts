@@ -433,13 +433,34 @@ describe("a hidden component beside others", () => {
     expect(await call("new")).toBe("b");
   });
 
+  it("borrows the params of a component that has replaced the first one", async () => {
+    const { member, render, call } = await openMembers();
+    await render("visible", [member("header"), member("old", a)]);
+    await render("visible", [member("header"), member("new", a)]);
+    await call("header");
+
+    await render("hidden", [member("header"), member("new", a)]);
+    expect([await call("header"), await call("header")]).toEqual(["a", "a"]);
+  });
+
+  it("pushes with the params of its visible layout after a sign-in", async () => {
+    const { client, session, member, render, call } = await openMembers();
+    await render("visible", [member("page")], [member("layout", a)]);
+    await call("page");
+    await render("hidden", [member("page")], [member("layout", a)]);
+
+    session.user = "bob";
+    await client.renewToken();
+    expect([await call("layout"), await call("page")]).toEqual(["a", "a"]);
+  });
+
   it("neither moves a visible one to its team, nor pushes for that one's team after a sign-in", async () => {
     const { client, session, channels, member, render, call } = await openMembers();
     await render("visible", [member("hidden", a)]);
     await call("hidden");
     await render("hidden", [member("hidden", a)], [member("visible", b)]);
 
-    await expect(channels.hidden?.rejoin()).rejects.toThrow("closed");
+    await expect(channels.hidden?.rejoin()).rejects.toThrow("params changed");
     expect(await call("visible")).toBe("b");
 
     session.user = "bob";

@@ -4,16 +4,11 @@ import type { Params } from "../subscriber.js";
 import type { Topic } from "../topic.js";
 import type { User } from "../user.js";
 
-/** The functions that borrowed params come from, so that a chain doesn't grow each time that a component is hidden. */
-const lenders = new WeakMap<() => Params, () => Params>();
-
 /** Where a hidden component has left its topic. It continues there, as it would after a lost connection. */
 export class Bookmark {
   /** That of the topic's params. */
   readonly key: string | undefined;
   readonly epoch: string | undefined;
-  /** Where the topic had its params from. */
-  readonly makeParams: () => Params;
   readonly #user: User;
   readonly #discards: number;
   readonly #resets: number;
@@ -22,7 +17,6 @@ export class Bookmark {
 
   constructor({ params, reply, room }: Topic, user: User) {
     this.key = params.acceptedKey;
-    this.makeParams = lenders.get(params.source.make) ?? params.source.make;
     this.#user = user;
     this.#discards = user.discards;
     this.#resets = user.resets;
@@ -33,14 +27,6 @@ export class Bookmark {
 
   get hasSameIdentity(): boolean {
     return this.#user.discards === this.#discards;
-  }
-
-  /** The topic's params, for a component that has none besides its `since`. */
-  lendParams(getOwn: () => Params): () => Params {
-    const make = this.makeParams;
-    const borrowed = (): Params => ({ ...make(), since: getOwn().since });
-    lenders.set(borrowed, make);
-    return borrowed;
   }
 
   /** Call it before the component subscribes. `newParams` are those of a topic that it creates. Returns whether it can continue. */
