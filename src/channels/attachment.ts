@@ -1,5 +1,6 @@
 /**
- * How a feature takes part in sessions and channels, which know no feature by name.
+ * How a feature takes part in sessions and channels. Rooms and history are also known there by name, where they change the order of
+ * pushes and replies, or the protocol.
  *
  * A feature implements the hooks that it needs. Each hook gets the session or channel as its first argument, so an attachment without
  * state of its own can be shared. Hooks run in the order of the attachments, and MUST NOT throw unless they say so.

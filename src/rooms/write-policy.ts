@@ -1,7 +1,6 @@
 import type { RoomDefinition } from "../channels/room-definition.js";
 import { pause } from "../shared/pause.js";
 import { type Claim, Claims } from "./cluster/claims.js";
-import { capabilitiesFor, capabilitiesOf, type Requirements } from "./cluster/peers.js";
 import { awaitsTimer } from "./cluster/secondary-writes.js";
 import type { OperationQueue } from "./commit/operation-queue.js";
 import type { RoomRecord } from "./record.js";
@@ -15,7 +14,6 @@ interface PolicyRoom {
   readonly definition: RoomDefinition;
   readonly clients: { readonly size: number };
   readonly isSecondary: boolean;
-  requirements(capabilities: readonly string[]): Requirements;
 }
 
 /**
@@ -32,24 +30,6 @@ export class WritePolicy {
     this.#room = room;
     this.#host = host;
     this.#claims = new Claims(publishClaim);
-  }
-
-  /**
-   * During a deploy, nodes with older code write a room as long as they can, because they could not read it after a migration. The writer
-   * checks this again, because a caller may not know all nodes.
-   */
-  leavesRoomToOlderCode(base: RoomRecord | undefined, queue: OperationQueue): boolean {
-    const { peers, pubsub } = this.#host;
-    const { definition } = this.#room;
-
-    const wouldMigrate = base?.status === "open" && base.stateVersion < definition.stateVersion;
-    if (wouldMigrate && (peers.awaitsAnnouncements || this.#room.isSecondary)) return true;
-    if (!peers.haveOtherVersions) return false;
-
-    const own = capabilitiesOf(definition);
-    const needed = capabilitiesFor([...queue.unexpired()].map(({ operation }) => operation));
-    const known = needed.filter((name) => own.includes(name));
-    return !peers.rank(this.#room.requirements(known)).includes(pubsub.nodeName);
   }
 
   /** Waits for a good moment to write. Resolves with false if another node goes first: the caller then follows its commit, and asks again. */
