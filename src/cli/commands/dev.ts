@@ -31,7 +31,7 @@ export function addDev(program: Command): void {
       "Runs an application on one node. Restarts the node when a source file changes in the application's folder or among its imports.",
     )
     .argument("[app]", "the module of the application", "./app.js")
-    .addOption(portOption("port for clients"))
+    .addOption(portOption("port for clients, instead of the one in `listen`"))
     .option(
       "--fresh",
       "start with no rooms after every restart: use the memory store and leave stored rooms untouched",
@@ -44,7 +44,7 @@ interface DevOptions {
   readonly fresh?: boolean;
 }
 
-async function dev(app: string, { port, fresh = false }: DevOptions): Promise<void> {
+async function dev(app: string, { port, fresh = false }: DevOptions, command: Command): Promise<void> {
   const { program, folder, env: inherited } = launchContext();
   const path = appPath({ app, folder });
   const token = randomBytes(32).toString("base64url");
@@ -59,8 +59,8 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
 
   const stopped = stopSignals()[0].then(() => true);
   if (isNpmWaiting()) endWithNpm();
-  out(`dashboard ${browserUrl(loopback, port)}${DASHBOARD_PATH}#token=${token}`);
 
+  let announcedPort: number | undefined;
   let node: ChildProcess | undefined;
   // Also after an error, such as too many watched folders.
   process.on("exit", () => node?.kill("SIGKILL"));
@@ -77,7 +77,8 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
 
   // A node with an IPC channel does not set this limit itself.
   const flags = withYoungGenerationLimit(process.execArgv, inherited.NODE_OPTIONS);
-  const args = [...flags, program, "node", path, "--host", loopback, "--port", String(port)];
+  const args = [...flags, program, "node", path, "--host", loopback];
+  if (command.getOptionValueSource("port") !== "default") args.push("--port", String(port));
   if (fresh) args.push("--store", "memory");
 
   for (let isStopped = false; !isStopped; ) {
@@ -97,8 +98,14 @@ async function dev(app: string, { port, fresh = false }: DevOptions): Promise<vo
       }
 
       if (isListening || !isOwnMessage<NodeMessage>(message)) return;
-      isListening = true;
-      restarts.nodeListens();
+
+      if (message.type !== "simurgh:listening") {
+        isListening = true;
+        restarts.nodeListens();
+      } else if (message.port !== announcedPort) {
+        announcedPort = message.port;
+        out(`dashboard ${browserUrl(loopback, message.port)}${DASHBOARD_PATH}#token=${token}`);
+      }
     });
 
     let isAskedToStop = false;

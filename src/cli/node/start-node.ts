@@ -22,7 +22,7 @@ import { extraStopMsOf, type StartedNode } from "./lifecycle.js";
 import { loadApp } from "./load-app.js";
 import { idlePeriodMsOf, isLinked, type NodeOptions } from "./node-options.js";
 import { warnAboutSettings } from "./settings-check.js";
-import type { Supervisor } from "./supervisor.js";
+import { findDev, type Supervisor } from "./supervisor.js";
 
 /** A database that is started together with its nodes often needs some seconds more. */
 const STORE_WAIT_MS = 60_000;
@@ -121,8 +121,9 @@ export async function startNode(
     signals: endpoint.signals,
     takesHandles: takeOverHandle !== undefined,
   };
-  if (supervised) supervisor.send({ type: "simurgh:listening", port, healthPort, ...facts });
-  else createPrinter(options.logFormat).out(`${name} listens at http://${formatHostPort({ host, port })}`);
+  (supervisor ?? findDev())?.send({ type: "simurgh:listening", port, healthPort, ...facts });
+  if (!supervised)
+    createPrinter(options.logFormat).out(`${name} listens at http://${formatHostPort({ host, port })}`);
 
   return {
     started,

@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { ask, freePort } from "../../support/http.js";
 import { root } from "../../support/package/installed-package.js";
+import { UserProject } from "../../support/package/user-project.js";
 import { main, startProgram } from "../../support/program.js";
 import { until } from "../../support/wait.js";
 
@@ -116,4 +117,29 @@ test("simurgh dev names the stored state after a field was added, and --fresh be
   expect(await play(roomServer("{ score: 0 }", "room.state.score++"))).toBe("ok");
   expect(await play(withMoves, "--fresh")).toBe("ok");
   expect(await play(withMoves)).toBe("error");
+});
+
+test.each(["listen", "--port", "PORT"])("simurgh dev uses the port of %s", async (source) => {
+  const [ownPort, givenPort] = [await freePort(), await freePort()];
+  const project = new UserProject({
+    "app.mjs": `
+      import { createEndpoint } from "simurgh";
+      await createEndpoint({ sockets: {}, http: (_request, response) => response.end("mine") }).listen({ port: ${ownPort} });`,
+  });
+  const args = [
+    main,
+    "dev",
+    join(project.folder, "app.mjs"),
+    "--fresh",
+    ...(source === "--port" ? ["--port", `${givenPort}`] : []),
+  ];
+  const dev = startProgram(process.execPath, args, { PORT: source === "PORT" ? `${givenPort}` : "" });
+  onTestFinished(async () => {
+    dev.child.kill("SIGINT");
+    await dev.ended;
+  });
+
+  const port = source === "listen" ? ownPort : givenPort;
+  expect(await dev.line("dashboard ")).toContain(`:${port}/simurgh/dashboard#token=`);
+  expect(String((await ask(port)).body)).toBe("mine");
 });
