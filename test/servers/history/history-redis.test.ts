@@ -281,8 +281,8 @@ describe.skipIf(server.missing)("an endpoint with history", () => {
   });
 
   test("starts only with the documented Redis permissions", async () => {
-    const rules = readFileSync("docs/engines.md", "utf8").match(/ACL SETUSER app on >… ([^`]+)/)?.[1] ?? "";
-    const withHistory = readFileSync("docs/engines.md", "utf8").match(/`(~simurgh[^`]+)`/)?.[1];
+    const rules = readFileSync("docs/redis.md", "utf8").match(/ACL SETUSER app on >… ([^`]+)/)?.[1] ?? "";
+    const withHistory = readFileSync("docs/redis.md", "utf8").match(/`(~simurgh[^`]+)`/)?.[1];
     const { endpoint } = await startWithUser(`${rules} ${withHistory}`);
     endpoint.broadcast("room:1", "said", { n: 1 });
     await until(async () => (await endpoint.history("room:1")).messages.length === 1, "the message is kept");

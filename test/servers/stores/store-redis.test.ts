@@ -154,7 +154,7 @@ describe.skipIf(redisServer.missing)("the room store in Redis", () => {
   });
 
   it("serves rooms and history with the documented permissions", async () => {
-    const [, rules = ""] = /ACL SETUSER app on >… (.+)/.exec(readFileSync("docs/stores.md", "utf8")) ?? [];
+    const [, rules = ""] = /^ACL SETUSER app on >… (.+)/m.exec(readFileSync("docs/redis.md", "utf8")) ?? [];
     const { port } = await start(["--user", "app", "on", ">secret", ...rules.split(" ")]);
     const options = { url: `redis://app:secret@127.0.0.1:${port}` };
 
