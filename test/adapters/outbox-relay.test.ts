@@ -38,9 +38,10 @@ vi.mock("pg", () => {
     async connect(): Promise<void> {
       if (refusal !== undefined) throw refusal;
     }
-    query(text: string | object): Promise<unknown> {
+    query(query: string | { text: string }): Promise<unknown> {
+      const text = typeof query === "string" ? query : query.text;
       // The search for earlier sessions, which finds none.
-      if (typeof text !== "string") return Promise.resolve({ rows: [] });
+      if (text.includes("pg_stat_activity")) return Promise.resolve({ rows: [] });
 
       return new Promise((answer) => {
         pending.push({ text, answer });
@@ -78,7 +79,7 @@ it("a relay waits for one sign of life at most, also if PostgreSQL hangs", async
 
   (await next("age")).answer({ rows: [{ v: "[false, 1]" }] });
   const message = { n: "1", id: "1", topic: "room:1" };
-  (await next("held")).answer([{ rows: [{ held: true }] }, { rows: [message] }]);
+  (await next("held")).answer([{ rows: [{ held: "t" }] }, { rows: [message] }]);
   await until(() => send.mock.calls.length > 0, "the message is sent");
 
   clock.pass(5_000);

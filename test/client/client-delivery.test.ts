@@ -255,8 +255,9 @@ describe("the client", () => {
     await replayed;
 
     await lobby.push("say", { n: 2 });
-    await until(() => heard.length === 2, "the next message");
-    expect(heard).toEqual(["said 1", "said 2"]);
+    await until(() => heard.includes("said 2"), "the next message");
+    // Bytes have no `n`.
+    expect(heard).toEqual(["said undefined", "said 1", "said 2"]);
   });
 
   it("receives bytes without a TextDecoder, as in React Native", async () => {

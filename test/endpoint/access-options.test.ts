@@ -217,7 +217,7 @@ describe("the start is refused", () => {
       () => mount({ websocket: { timeout: 1 } }),
     ],
     [
-      'sockets["/socket"].longpoll.xyz is not an option: use one of path, windowMs, pubsubTimeoutMs, tokenMaxAgeS, sessionsMax',
+      'sockets["/socket"].longpoll.xyz is not an option: use one of path, windowMs, pubsubTimeoutMs, tokenMaxAgeS, sessionsMax, binary',
       () => mount({ longpoll: { xyz: 1 } }),
     ],
     ["presence().fetsh is not an option: use fetch", () => call(presence, { fetsh: () => ({}) })],
