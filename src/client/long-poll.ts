@@ -1,5 +1,9 @@
-import { numberLine, POLL_ACCEPT, type PolledMessage } from "../channels/protocol/long-poll.js";
-import { REFUSED_CODE } from "../channels/protocol/refused-connect.js";
+import {
+  numberLine,
+  POLL_ACCEPT,
+  type PolledMessage,
+  REFUSED_CODE,
+} from "../channels/protocol/extensions.js";
 import { toBytes, toCharacters } from "./text.js";
 import { after } from "./timer.js";
 import type { SocketLike } from "./transport.js";

@@ -1,4 +1,4 @@
-import { REFUSAL_PARAM, USER_PARAM } from "../channels/protocol/refused-connect.js";
+import { REFUSAL_PARAM, USER_PARAM } from "../channels/protocol/extensions.js";
 import type { ConnectOptions } from "./options.js";
 import { toBytes, toCharacters } from "./text.js";
 

@@ -1,4 +1,4 @@
-import { REFUSED_CODE } from "../channels/protocol/refused-connect.js";
+import { REFUSED_CODE } from "../channels/protocol/extensions.js";
 import type { Session } from "../channels/session.js";
 import type { SocketLike } from "../client/transport.js";
 import { plainMessageOf } from "../shared/errors.js";

@@ -1,4 +1,4 @@
-import { OTHER_USER } from "../../channels/protocol/refused-connect.js";
+import { OTHER_USER } from "../../channels/protocol/extensions.js";
 import { OPTIMISTIC_SUFFIX, QUEUE_WINDOW } from "../../channels/protocol/room.js";
 import { stayFor } from "../bindings/last-pushes.js";
 import type { Handle } from "../handle.js";

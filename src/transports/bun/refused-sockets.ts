@@ -1,4 +1,4 @@
-import { REFUSED_CODE } from "../../channels/protocol/refused-connect.js";
+import { REFUSED_CODE } from "../../channels/protocol/extensions.js";
 import type { Sink, SinkHandler } from "../../channels/transport.js";
 import type { EndpointCore } from "../../endpoint/endpoint.js";
 import { REFUSAL_WAIT_MS } from "../http-server.js";

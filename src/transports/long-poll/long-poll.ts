@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { POLL_ACCEPT } from "../../channels/protocol/long-poll.js";
+import { POLL_ACCEPT } from "../../channels/protocol/extensions.js";
 import { webSocketDefaults } from "../../options/option-groups.js";
 import { type HttpAnswer, json } from "../../shared/http-answer.js";
 import { originPasses } from "../../sockets/check-origin.js";

@@ -1,4 +1,4 @@
-import type { PolledMessage } from "../../channels/protocol/long-poll.js";
+import type { PolledMessage } from "../../channels/protocol/extensions.js";
 
 /** The answer of a session to a poll or to a posted message. Nodes of different releases send it to each other. */
 export interface PollAnswer {

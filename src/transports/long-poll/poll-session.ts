@@ -1,5 +1,5 @@
 import type { Frame, FrameBatch } from "../../channels/frame.js";
-import { LINE_NUMBER, type PolledMessage } from "../../channels/protocol/long-poll.js";
+import { LINE_NUMBER, type PolledMessage } from "../../channels/protocol/extensions.js";
 import type { Session } from "../../channels/session.js";
 import type { BufferTally, ClosedBy, Sink } from "../../channels/transport.js";
 import { settlesWithin } from "../../shared/settles-within.js";

@@ -1,4 +1,4 @@
-import { LINE_NUMBER } from "../../channels/protocol/long-poll.js";
+import { LINE_NUMBER } from "../../channels/protocol/extensions.js";
 import { copyText } from "../../shared/copy-text.js";
 
 /** Returns undefined if the body is too large or the client disconnected. */

@@ -1,4 +1,4 @@
-import type { PolledMessage } from "../../channels/protocol/long-poll.js";
+import type { PolledMessage } from "../../channels/protocol/extensions.js";
 import { NO_MESSAGES, type PollAnswer } from "./poll-answer.js";
 
 /**

@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { REFUSED_CODE } from "../../../src/channels/protocol/refused-connect.js";
+import { REFUSED_CODE } from "../../../src/channels/protocol/extensions.js";
 import type { Session } from "../../../src/channels/session.js";
 import type { SocketLike } from "../../../src/client/transport.js";
 import { admitHandshake, openSession } from "../../../src/sockets/connect.js";
