@@ -49,8 +49,8 @@ export class LongPoll implements SocketLike {
   #posted = Promise.resolve();
   /** The characters of the latest post, until it has succeeded. */
   #postedLength = 0;
-  /** The number of the next line. Undefined if the server is one that takes none. */
-  #number: number | undefined;
+  /** The number of the next line. 0 if the server is one that takes none. */
+  #number = 0;
 
   constructor(url: string, token: string) {
     this.#url = url.replace(/^ws/, "http").replace("/websocket?", "/longpoll?");
@@ -141,12 +141,11 @@ export class LongPoll implements SocketLike {
     const body = lines.join("\n");
     const keepalive = body.length <= keepaliveLengthMax;
     // The session would take the lines that these overtake for repeats.
-    const first = keepalive && this.#postedLength === 0 && this.#number;
+    const isNumbered = keepalive && this.#postedLength === 0 && this.#number;
     this.#postedLength = body.length;
-    if (!first) return this.#request(signal, body, keepalive);
+    if (!isNumbered) return this.#request(signal, body, keepalive);
 
-    this.#number = first + lines.length;
-    const numbered = lines.map((line, index) => numberLine(line, first + index)).join("\n");
+    const numbered = lines.map((line) => numberLine(line, this.#number++)).join("\n");
     return this.#request(signal, numbered, true).catch(() => this.#request(signal, numbered));
   }
 
@@ -171,7 +170,10 @@ export class LongPoll implements SocketLike {
 
 function dataOf(message: PolledMessage): string | ArrayBuffer {
   if (typeof message === "string") return message;
-  return Uint8Array.from(atob(message.binary), (character) => character.charCodeAt(0)).buffer;
+
+  // `Uint8Array.from` takes seven times as long.
+  const characters = atob(message.binary);
+  return new Uint8Array(characters.length).map((_, index) => characters.charCodeAt(index)).buffer;
 }
 
 /** How many of the lines go into the next request. The first one always does. */
