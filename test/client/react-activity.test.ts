@@ -443,6 +443,24 @@ describe("a hidden component beside others", () => {
     expect([await call("header"), await call("header")]).toEqual(["a", "a"]);
   });
 
+  it.each(["the same user", "another user"])(
+    "doesn't push without the page's params, once they have changed for %s",
+    async (who) => {
+      const { client, session, member, render, call } = await openMembers();
+      await render("visible", [member("header"), member("page", a)]);
+      await call("header");
+      await render("hidden", [member("header"), member("page", a)]);
+
+      if (who === "another user") {
+        session.user = "bob";
+        await client.renewToken();
+        await until(() => client.status === "open", "the new connection");
+      }
+      await render("hidden", [member("header"), member("page", b)]);
+      expect(await call("header")).toBe("params changed");
+    },
+  );
+
   it("pushes with the params of its visible layout after a sign-in", async () => {
     const { client, session, member, render, call } = await openMembers();
     await render("visible", [member("page")], [member("layout", a)]);
