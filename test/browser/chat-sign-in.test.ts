@@ -22,6 +22,10 @@ describe.skipIf(chromium.missing)("the sign-in of the chat", () => {
     const { page } = tab;
     await page.fill("#name-input", "Hudhud");
     await Promise.all([page.waitForResponse("**/session"), page.press("#name-input", "Enter")]);
+    // The new name makes this page reconnect, for which it requests another token.
+    const address = page.url();
+    await page.goto("about:blank");
+
     const requests: unknown[] = [];
     await page.route("**/session", async (route) => {
       requests.push(route.request().postDataJSON());
@@ -31,7 +35,7 @@ describe.skipIf(chromium.missing)("the sign-in of the chat", () => {
       const token = requests.length === 1 ? `${answer.token}AAAA` : answer.token;
       await route.fulfill({ response, json: { ...answer, token } });
     });
-    await page.reload();
+    await page.goto(address);
     await tab.untilConnected();
     expect(requests.length).toBeGreaterThanOrEqual(2);
     expect(requests[0]).toEqual({ name: "Hudhud" });
