@@ -49,7 +49,7 @@ export class LongPoll implements SocketLike {
   #posted = Promise.resolve();
   /** The characters of the latest post, until it has succeeded. */
   #postedLength = 0;
-  /** The number of the next line. 0 if the server is one that takes none. */
+  /** The number of the next line. 0 if the server doesn't support numbers. */
   #number = 0;
 
   constructor(url: string, token: string) {
@@ -140,7 +140,7 @@ export class LongPoll implements SocketLike {
   #post(signal: AbortSignal, lines: readonly string[]): Promise<PollAnswer> {
     const body = lines.join("\n");
     const keepalive = body.length <= keepaliveLengthMax;
-    // The session would take the lines that these overtake for repeats.
+    // If these lines overtook an earlier post, the session would drop that one as a repeat.
     const isNumbered = keepalive && this.#postedLength === 0 && this.#number;
     this.#postedLength = body.length;
     if (!isNumbered) return this.#request(signal, body, keepalive);

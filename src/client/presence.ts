@@ -53,7 +53,7 @@ export class Presences {
   /** Handles an event of the server. Returns whether the presences have changed. */
   receive(event: string, payload: unknown): boolean {
     // Anybody who may broadcast can use these names for other payloads.
-    const { joins, leaves, keys } = Object(payload);
+    const fields = Object(payload);
 
     switch (event) {
       case "presence_state":
@@ -61,12 +61,16 @@ export class Presences {
         this.#replace(payload);
         break;
       case "presence_diff":
-        if (![joins, leaves].every(isMetas) || this.#earlyDiffs?.push({ joins, leaves })) return false;
-        this.#apply({ joins, leaves });
+        if (!isMetas(fields.joins) || !isMetas(fields.leaves)) return false;
+        if (this.#earlyDiffs) {
+          this.#earlyDiffs.push(fields);
+          return false;
+        }
+        this.#apply(fields);
         break;
       case "presence_count":
         // It comes with the list of a large topic.
-        this.#unlisted = keys - this.#keys.size || 0;
+        this.#unlisted = fields.keys - this.#keys.size || 0;
         break;
       default:
         return false;
@@ -107,7 +111,7 @@ export class Presences {
 }
 
 function isMetas(value: unknown): value is Metas {
-  return Object.values(value ?? [0]).every((entry) => entry?.metas?.every?.(Boolean));
+  return !!value && Object.values(value).every((entry) => entry?.metas?.every?.(Boolean));
 }
 
 /** A channel, whatever events the server declares. */

@@ -12,7 +12,7 @@ export const OTHER_USER = "another user has signed in";
 /** The code of a refusal's close frame. Its reason is the one that the application has given, or empty. */
 export const REFUSED_CODE = 4403;
 
-/** The `accept` header of its polls, which asks for binary messages and for numbered posts. Unlike a param, it doesn't reach the application's `connect`. */
+/** The `accept` header that asks for binary messages and numbered posts. A param would end up in the application's `params`. */
 export const POLL_ACCEPT = "application/json, application/vnd.simurgh+json";
 
 /** A message in the answer to a poll. Bytes are in base64, as phoenix.js reads them. */

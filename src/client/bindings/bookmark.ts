@@ -6,7 +6,7 @@ import type { User } from "../user.js";
 
 /** Where a hidden component has left its topic. It continues there, as it would after a lost connection. */
 export class Bookmark {
-  /** That of the topic's params. */
+  /** The key of the params that the topic was joined with. */
   readonly key: string | undefined;
   readonly epoch: string | undefined;
   readonly #user: User;

@@ -48,7 +48,7 @@ export class PollSession implements Sink {
   #answerPoll: ((answer: PollAnswer) => void) | undefined = undefined;
   /** When the last poll began or ended. */
   #polledAtMs: number;
-  /** That of the latest numbered message. */
+  /** The highest line number that has been handled. */
   #postedNumber = 0;
 
   constructor(
