@@ -2,7 +2,6 @@ import type { ChannelError } from "./errors.js";
 import { type GivenParams, Handle, type Resumes } from "./handle.js";
 import type { AnyChannelOptions, PushOptions, RoomPushOptions } from "./options.js";
 import type { Socket } from "./socket.js";
-import type { Lease } from "./subscriber.js";
 import type { ChannelStatus } from "./topic.js";
 import type {
   HistoryEvent,
@@ -107,23 +106,15 @@ export function createChannel(socket: Socket, topic: string, options?: AnyChanne
     get pendingCount() {
       return handle.pendingCount;
     },
-    /** For `presenceList`. A function, because Vue would wrap a property. */
-    presences: () => handle.presences,
+    /** For presence lists and components. A function, because Vue would wrap a property. */
+    handle: () => handle,
     /** For `documentProvider`, `setPresence` and `otherPresences`. */
     socket: () => socket,
-    /** For `otherPresences`. */
-    isNewcomer: () => handle.isNewcomer,
     /** `keepsParams`, for components: these params apply only if no other handle has joined the topic with params. */
     join: (params?: GivenParams, keepsParams = false, resumes?: Resumes) =>
       handle.join(params, keepsParams, resumes),
     rejoin: (params?: GivenParams) => handle.rejoin(params),
     leave: () => handle.leave(),
-    /** For components, before their `join`. */
-    leasedBy(lease: Lease): void {
-      handle.lease = lease;
-    },
-    /** For event lists. */
-    firstPosition: () => handle.firstPosition,
     push: (event: string, payload?: unknown, given?: PushOptions) => handle.push(event, payload, given),
     on: (event: string, listener: (payload: unknown) => void) => handle.on(event, listener),
     onHistory: (listener: (event: HistoryEvent) => void) => handle.onHistory(listener),

@@ -116,7 +116,7 @@ export function followOthers(
 
 /** What a handle shows. Reading it has no effect. */
 export function listOf(channel: TopicHandle): List {
-  if (channel.isNewcomer?.()) return nobody;
+  if (channel.handle?.().isNewcomer) return nobody;
 
   const others = [...(topicOf(channel)?.plugins ?? [])].find((plugin) => plugin instanceof TopicOthers);
   return others?.list ?? nobody;

@@ -116,7 +116,7 @@ function isMetas(value: unknown): value is Metas {
 
 /** A channel, whatever events the server declares. */
 interface AnyChannel {
-  presences(): Presences;
+  handle(): { readonly presences: Presences };
   on(event: string, listener: () => void): () => void;
 }
 
@@ -128,10 +128,10 @@ export function presenceList<Meta = PresenceMeta, Fields = unknown>(
   const topic = channel as AnyChannel;
   return {
     get entries() {
-      return topic.presences().entries as readonly (PresentEntry<Meta> & Fields)[];
+      return topic.handle().presences.entries as readonly (PresentEntry<Meta> & Fields)[];
     },
     get count() {
-      return topic.presences().count;
+      return topic.handle().presences.count;
     },
     onChange: (listener) => topic.on(presenceChanged, () => listener()),
   };

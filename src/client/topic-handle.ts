@@ -8,7 +8,7 @@ export interface TopicHandle {
   readonly error: unknown;
   readonly hasEnded: boolean;
   socket(): Socket;
-  isNewcomer?(): boolean;
+  handle?(): { readonly isNewcomer: boolean };
   on(event: string, listener: () => void): () => void;
   onStatus(listener: () => void): () => void;
 }

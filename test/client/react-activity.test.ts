@@ -10,7 +10,7 @@ import {
   useLayoutEffect,
   useState,
 } from "react";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { z } from "zod";
 import { type Client, connect, otherPresences, setPresence } from "../../src/client.js";
@@ -22,6 +22,7 @@ import { until } from "../support/wait.js";
 
 const start = useEndpoints();
 const people = presence();
+const historyLength = 20;
 const teams = new WeakMap<object, string | undefined>();
 
 const app = socket({
@@ -30,8 +31,8 @@ const app = socket({
 })
   .channel(
     "chat",
-    channel<{ said: { n: number } }>()
-      .history("said")
+    channel<{ said: { n: number }; erased: { n: number } }>()
+      .history("said", "erased")
       .join(z.object({ team: z.string().optional() }), (ch, { team }) => {
         teams.set(ch, team);
         ch.afterJoin(() => {
@@ -53,6 +54,7 @@ const app = socket({
       .action("end", (room) => room.end()),
   );
 type App = typeof app;
+type Mode = "visible" | "hidden";
 type Props = { client: Client<App>; team?: string };
 
 const outcomeOf = (call: Promise<unknown>) => call.catch((error) => error.reason ?? error.message);
@@ -63,6 +65,7 @@ async function openPage(Page: (props: Props) => ReactNode, { ownsClient = false,
     sockets: { "/socket": app },
     presence: people,
     store: memoryStore(),
+    history: { messages: historyLength },
   });
   const url = `ws://127.0.0.1:${port}/socket`;
   const session = { user: "ada" };
@@ -200,7 +203,132 @@ describe.each([
   });
 });
 
+describe("a hidden listener whose channel is in a visible parent", () => {
+  async function openListener(params = {}, isStrict = false) {
+    const opened = await openPage(({ client }) => hooks.useChannel(client, "counter").status);
+    const heard: string[] = [];
+    const inParent: number[] = [];
+
+    function Listener({ chat }: { chat: ReturnType<typeof useChat> }) {
+      hooks.useEvent(chat, "said", ({ n }) => heard.push(`said ${n}`));
+      hooks.useEvent(chat, "erased", ({ n }) => heard.push(`erased ${n}`));
+      hooks.useHistoryNotice(chat, ({ recovered }) => recovered || heard.push("gap"));
+      return null;
+    }
+    const useChat = () => hooks.useChannel(opened.client, "chat", params);
+    function Parent({ mode }: { mode: Mode }) {
+      const chat = useChat();
+      hooks.useEvent(chat, "said", ({ n }) => inParent.push(n));
+      return [
+        chat.status,
+        createElement(Activity, { key: 1, mode, children: createElement(Listener, { chat }) }),
+      ];
+    }
+    function render(mode: Mode, parentMode: Mode = "visible") {
+      const page = createElement(Activity, { mode: parentMode, children: createElement(Parent, { mode }) });
+      return opened.page.render(isStrict ? createElement(StrictMode, null, page) : page);
+    }
+    async function say(n: number) {
+      await opened.say(n);
+      await until(() => inParent.includes(n), "the parent has the event");
+    }
+    const hears = (...events: string[]) => expect.poll(() => heard, { interval: 5 }).toEqual(events);
+
+    await render("visible");
+    await opened.shows("joined");
+    return { ...opened, render, say, hears, inParent };
+  }
+
+  it.each([
+    ["without since", {}, false],
+    ["with since", { since: "-9" }, false],
+    ["under StrictMode", { since: "-9" }, true],
+  ])("gets the missed events once and in order, %s", async (_name, params, isStrict) => {
+    const { endpoint, render, say, hears, inParent } = await openListener(params, isStrict);
+    await render("hidden");
+    await say(1);
+    await endpoint.broadcast("chat", "erased", { n: 1 });
+    await say(2);
+    await Promise.all([render("visible"), say(3)]);
+    await hears("said 1", "erased 1", "said 2", "said 3");
+
+    await render("hidden");
+    await say(4);
+    await render("visible");
+    await say(5);
+    await hears("said 1", "erased 1", "said 2", "said 3", "said 4", "said 5");
+    expect(inParent).toEqual([1, 2, 3, 4, 5]);
+  });
+
+  it("gets them if the parent was hidden later", async () => {
+    const { endpoint, render, say, hears, inParent } = await openListener();
+    await render("hidden");
+    await say(1);
+    await render("hidden", "hidden");
+    await endpoint.broadcast("chat", "said", { n: 2 });
+
+    await render("visible");
+    await say(3);
+    await hears("said 1", "said 2", "said 3");
+    expect(inParent).toEqual([1, 2, 3]);
+  });
+
+  it("gets them if it was shown only while the client was offline", async () => {
+    const { endpoint, client, render, say, hears } = await openListener();
+    await render("hidden");
+    await say(1);
+
+    endpoint.disconnect("user:ada");
+    await until(() => client.status !== "open", "the connection is lost");
+    await render("visible");
+    await render("hidden");
+    await say(2);
+    await render("visible");
+    await hears("said 1", "said 2");
+  });
+
+  it("is told if they are no longer stored", async () => {
+    const { endpoint, render, say, hears } = await openListener();
+    await render("hidden");
+    for (let n = 0; n < historyLength; n++) await endpoint.broadcast("chat", "erased", { n });
+    await say(1);
+
+    await render("visible");
+    await hears("gap", ...Array.from({ length: historyLength - 1 }, (_, n) => `erased ${n + 1}`), "said 1");
+  });
+
+  it("lets the topic be left", async () => {
+    const { endpoint, render, say } = await openListener();
+    await render("hidden");
+    await say(1);
+    await render("visible");
+
+    await render("visible", "hidden");
+    await until(() => endpoint.stats().channels === 0, "the topics are left");
+  });
+});
+
 describe("a hidden component", () => {
+  it("makes the browser ask before it leaves, until the push is sent", async () => {
+    const window = new EventTarget();
+    vi.stubGlobal("addEventListener", window.addEventListener.bind(window));
+    vi.stubGlobal("removeEventListener", window.removeEventListener.bind(window));
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const asks = () => !window.dispatchEvent(new Event("beforeunload", { cancelable: true }));
+
+    let push = (): Promise<unknown> => Promise.reject(new Error("not rendered"));
+    const { hide } = await openPage(({ client }) => {
+      const chat = hooks.useChannel(client, "chat");
+      push = () => chat.push("ping");
+      return null;
+    });
+    await hide();
+
+    const reply = push();
+    expect(asks()).toBe(true);
+    expect([await reply, asks()]).toEqual(["pong", false]);
+  });
+
   it("can push, misses no event because of that, and can't push after its unmount", async () => {
     const heard: number[] = [];
     let push = (): Promise<unknown> => Promise.reject(new Error("not rendered"));

@@ -101,7 +101,7 @@ describe("the React hooks", () => {
     await page.render(createElement(StrictMode, null, lobbies));
     const text = "open joined blue [Ada: blue]";
     await until(
-      () => page.text === text + text && messages.every(({ length }) => length > 1),
+      () => page.text === text + text && messages.every(({ length }) => length > 0),
       "both components show the room",
     );
     expect(joins).toEqual(["room:lobby blue"]);

@@ -1,4 +1,15 @@
-import { type ComputedRef, computed, type Ref, shallowRef, unref, watch, watchPostEffect } from "vue";
+import {
+  type ComputedRef,
+  computed,
+  getCurrentInstance,
+  onActivated,
+  onDeactivated,
+  type Ref,
+  shallowRef,
+  unref,
+  watch,
+  watchPostEffect,
+} from "vue";
 import type { Binding } from "../bindings/binding.js";
 import {
   actionsOf,
@@ -65,6 +76,12 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   const bindingOf = bindingsByTopic(client, () => toValue(params), options, untrack);
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
+
+  // A page in `<KeepAlive>` stays joined, unless the next one needs the topic with other params.
+  if (getCurrentInstance()) {
+    onActivated(() => getBinding().lease?.reveal());
+    onDeactivated(() => getBinding().lease?.conceal());
+  }
 
   const channel: unknown = {
     topic: computed(() => current.value.topic),

@@ -1,0 +1,345 @@
+/** Components share the join of a topic, whose params can select a tenant. No push may run for another page's team. */
+
+import {
+  Activity,
+  createElement,
+  type ReactNode,
+  StrictMode,
+  Suspense,
+  startTransition,
+  use,
+  useEffect,
+  useLayoutEffect,
+  useState,
+} from "react";
+import { describe, expect, it, onTestFinished } from "vitest";
+import * as vue from "vue";
+import { WebSocket } from "ws";
+import { z } from "zod";
+import { bindChannel } from "../../src/bindings.js";
+import { connect } from "../../src/client.js";
+import { channel, socket } from "../../src/index.js";
+import * as hooks from "../../src/react.js";
+import * as composables from "../../src/vue.js";
+import { openReactPage } from "../support/browser/react-page.js";
+import { useEndpoints } from "../support/channels/endpoints.js";
+import { until } from "../support/wait.js";
+
+const start = useEndpoints();
+const outcomeOf = (call: Promise<unknown>) => call.catch((error) => error.reason ?? error.message);
+
+async function openServer() {
+  const teams = new WeakMap<object, string>();
+  const joins: string[] = [];
+  /** The team that each push was meant for, and the one that it ran for. */
+  const runs: string[] = [];
+
+  const app = socket().channel(
+    "chat",
+    channel<{ said: { n: number } }>()
+      .history("said")
+      .join(
+        z.object({ team: z.string().optional(), name: z.string().optional() }),
+        (ch, { team = "none" }) => {
+          teams.set(ch, team);
+          joins.push(team);
+          return { team };
+        },
+      )
+      .on("save", z.object({ team: z.string() }), (ch, { team }) => {
+        runs.push(`${team} as ${teams.get(ch)}`);
+        return teams.get(ch);
+      }),
+  );
+  const { port, endpoint } = await start({ sockets: { "/socket": app } });
+  const client = connect<typeof app>(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
+  onTestFinished(() => client.disconnect());
+
+  const strayRuns = () => runs.filter((run) => new Set(run.split(" as ")).size > 1);
+  return { client, endpoint, joins, runs, strayRuns };
+}
+
+/** Renders outside of `act`, which would run layout effects and other effects in one turn. */
+async function openScreen() {
+  const page = await openReactPage();
+  onTestFinished(() => page.close());
+  let setContent = (_content: ReactNode) => {};
+  function Screen() {
+    const [content, set] = useState<ReactNode>();
+    setContent = set;
+    return content;
+  }
+  await page.render(createElement(Screen));
+
+  return {
+    render: (content: ReactNode, isUrgent = false) =>
+      isUrgent ? setContent(content) : startTransition(() => setContent(content)),
+    shows: (text: string) => expect.poll(() => page.text, { timeout: 3_000, interval: 5 }).toBe(text),
+  };
+}
+
+const swaps = ["unmounts", "is hidden"];
+const effects = ["an effect", "a layout effect"];
+const pushers = ["the page", "its child", "a child without params"];
+const surroundings = ["alone", "under a header", "under StrictMode"];
+const cases = swaps.flatMap((swap) =>
+  effects.flatMap((effect) =>
+    pushers.flatMap((pusher) => surroundings.map((around) => ({ swap, effect, pusher, around }))),
+  ),
+);
+
+describe("React", () => {
+  it.each(cases)(
+    "a page $swap $around, and $pusher pushes in $effect of the next",
+    async ({ swap, effect, pusher, around }) => {
+      const { client, strayRuns } = await openServer();
+      const { render, shows } = await openScreen();
+      const useThisEffect = effect === "an effect" ? useEffect : useLayoutEffect;
+      const arrivals: Promise<unknown>[] = [];
+      const settled: string[] = [];
+      const shown = new Set<string>();
+
+      function useSaves(push: (event: "save", payload: { team: string }) => Promise<unknown>, team: string) {
+        useThisEffect(() => {
+          arrivals.push(outcomeOf(push("save", { team })));
+          return () => void outcomeOf(push("save", { team }));
+        }, []);
+      }
+      function Child({ team, chat }: { team: string; chat: ReturnType<typeof useChat> }) {
+        useSaves(pusher === "its child" ? chat.push : useChat().push, team);
+        return null;
+      }
+      const useChat = (params = {}) => hooks.useChannel(client, "chat", params);
+      function Page({ team }: { team: string }) {
+        const chat = useChat({ team });
+        useEffect(() => void settled.push(team), [team]);
+        if (pusher === "the page") useSaves(chat.push, team);
+        useLayoutEffect(() => void shown.add(`${team} sees ${chat.reply?.team ?? team}`));
+        return [
+          `${chat.reply?.team} `,
+          pusher !== "the page" && createElement(Child, { key: 1, team, chat }),
+        ];
+      }
+      const Header = () => `header ${useChat().reply?.team}`;
+
+      const visited = new Set<string>();
+      for (const team of ["a", "b", "a"]) {
+        const pages = [...(swap === "unmounts" ? [team] : visited.add(team))].map((key) =>
+          createElement(Activity, {
+            key,
+            mode: key === team ? "visible" : "hidden",
+            children: createElement(Page, { team: key }),
+          }),
+        );
+        const header = around === "under a header" && createElement(Header, { key: "header" });
+        render(around === "under StrictMode" ? createElement(StrictMode, null, pages) : [...pages, header]);
+
+        await until(() => settled.at(-1) === team, "all effects have run");
+        const outcomes = await Promise.all(arrivals.splice(0));
+        // A hidden child can't know that its page is about to be shown, and must not move the header.
+        const isTooEarly = around === "under a header" && swap === "is hidden" && pusher !== "the page";
+        if (isTooEarly && effect === "a layout effect")
+          expect([team, "params changed"]).toContain(outcomes[0]);
+        else expect(new Set(outcomes)).toEqual(new Set([team]));
+
+        if (swap === "unmounts") await shows(header ? `${team} header ${team}` : `${team} `);
+      }
+      expect(strayRuns()).toEqual([]);
+      expect([...shown].toSorted()).toEqual(["a sees a", "b sees b"]);
+    },
+  );
+
+  async function openPages() {
+    const server = await openServer();
+    const screen = await openScreen();
+    const saves: Record<string, () => Promise<unknown>> = {};
+
+    function Page({ id, params, pending }: { id: string; params: object; pending?: Promise<unknown> }) {
+      const chat = hooks.useChannel(server.client, "chat", params);
+      const list = hooks.useEventList(chat, "said").map(({ n }) => n);
+      saves[id] = () => outcomeOf(chat.push("save", { team: id }));
+      if (pending) use(pending);
+      return `${id}:${chat.reply?.team}${list} `;
+    }
+    const page = (id: string, params = {}, pending?: Promise<unknown>) =>
+      createElement(Page, { key: id, id, params, ...(pending && { pending }) });
+    return { ...server, ...screen, page, save: (id: string) => saves[id]?.() };
+  }
+
+  it.each([
+    ["the same params", { team: "a", name: "x" }, ["a"]],
+    ["the same params in another order", { name: "x", team: "a" }, ["a"]],
+    ["another since", { team: "a", name: "x", since: "-1" }, ["a"]],
+    ["other params", { team: "b", name: "x" }, ["a", "b"]],
+    ["fewer params", { name: "x" }, ["a", "none"]],
+    ["no params", {}, ["a", "none"]],
+  ])("the next page has %s", async (_name, params, expected) => {
+    const { render, shows, page, joins } = await openPages();
+    render(page("first", { team: "a", name: "x" }));
+    await shows("first:a ");
+
+    render(page("next", params));
+    await shows(`next:${expected.at(-1)} `);
+    expect(joins).toEqual(expected);
+  });
+
+  it("a page that has inherited the join reconnects with its own params", async () => {
+    const { client, render, shows, page, joins } = await openPages();
+    render(page("first", { team: "a" }));
+    await shows("first:a ");
+    render(page("next", { team: "a" }));
+    await shows("next:a ");
+
+    render([page("next", { team: "b" }), "changed"]);
+    await shows("next:a changed");
+    await client.renewToken();
+    await shows("next:b changed");
+    expect(joins).toEqual(["a", "b"]);
+  });
+
+  it("a page that is gone can't push for the next one's team", async () => {
+    const { render, shows, page, save, runs } = await openPages();
+    render([page("a", { team: "a" }), page("child"), page("header")]);
+    await shows("a:a child:a header:a ");
+
+    render([page("b", { team: "b" }), page("header")]);
+    await shows("b:b header:b ");
+    expect([await save("a"), await save("child")]).toEqual(["join chat first", "join chat first"]);
+    expect(runs).toEqual([]);
+  });
+
+  it("a page that overlaps with the one before can't push until that one is gone", async () => {
+    const { render, shows, page, save } = await openPages();
+    render([page("a", { team: "a" }), page("b", { team: "b" })]);
+    await shows("a:a b:a ");
+    expect([await save("a"), await save("b")]).toEqual(["a", "params changed"]);
+
+    render([page("b", { team: "b" })]);
+    await shows("b:b ");
+    expect(await save("b")).toBe("b");
+  });
+
+  it.each([
+    ["some of the params", { team: "a" }],
+    ["the params that the first one has by now", { team: "a", name: "new" }],
+  ])("a second component pushes if it has %s", async (_name, params) => {
+    const { render, shows, page, save, joins } = await openPages();
+    render([page("first", { team: "a", name: "old" })]);
+    await shows("first:a ");
+
+    render([page("first", { team: "a", name: "new" }), page("second", params)]);
+    await shows("first:a second:a ");
+    expect([await save("second"), joins]).toEqual(["a", ["a"]]);
+  });
+
+  it("a page doesn't replace the params of a plain channel", async () => {
+    const { client, render, shows, page, save } = await openPages();
+    await client.channel("chat").join({ team: "a" });
+
+    render(page("b", { team: "b" }));
+    await shows("b:a ");
+    expect(await save("b")).toBe("params changed");
+  });
+
+  it("a suspended page gets its params and its list back from its fallback", async () => {
+    const { endpoint, render, shows, page, save } = await openPages();
+    const fallback = page("b", { team: "b" });
+    const params = { team: "a", since: "-9" };
+    render(createElement(Suspense, { key: 1, fallback }, page("a", params)));
+    await shows("a:a ");
+
+    let resume = () => {};
+    const pending = new Promise<void>((resolve) => {
+      resume = resolve;
+    });
+    render(createElement(Suspense, { key: 1, fallback }, page("a", params), page("slow", {}, pending)), true);
+    await shows("b:b ");
+    await endpoint.broadcast("chat", "said", { n: 1 });
+
+    resume();
+    await shows("a:a1 slow:a ");
+    expect(await save("a")).toBe("a");
+  });
+});
+
+describe("Vue", () => {
+  const nothing = () => null;
+  const node = () => ({});
+  const { createApp } = vue.createRenderer<object, object>({
+    createElement: node,
+    createText: node,
+    createComment: node,
+    parentNode: node,
+    nextSibling: nothing,
+    insert: nothing,
+    remove: nothing,
+    setText: nothing,
+    setElementText: nothing,
+    patchProp: nothing,
+  });
+
+  it.each(
+    ["unmounts", "is kept alive"].flatMap((swap) =>
+      ["the page", "a child without params"].map((pusher) => ({ swap, pusher })),
+    ),
+  )("a page $swap, and $pusher pushes when the next one appears", async ({ swap, pusher }) => {
+    const { client, endpoint, strayRuns } = await openServer();
+    const arrivals: Promise<unknown>[] = [];
+    const saves: Record<string, () => Promise<unknown>> = {};
+    const views: Record<string, () => string> = {};
+
+    function useSaves(
+      chat: { push(event: "save", payload: { team: string }): Promise<unknown> },
+      team: string,
+    ) {
+      const save = () => outcomeOf(chat.push("save", { team }));
+      saves[team] = save;
+      (swap === "unmounts" ? vue.onMounted : vue.onActivated)(() => arrivals.push(save()));
+    }
+    const Child = vue.defineComponent(
+      ({ team }: { team: string }) => {
+        useSaves(composables.useChannel(client, "chat"), team);
+        return nothing;
+      },
+      { props: ["team"] },
+    );
+    const Page = vue.defineComponent(
+      ({ team }: { team: string }) => {
+        const chat = composables.useChannel(client, "chat", { team, since: "-9" });
+        const list = composables.useEventList(chat, "said");
+        views[team] = () => `${chat.reply.value?.team} ${list.value.length}`;
+        if (pusher === "the page") useSaves(chat, team);
+        return () => pusher !== "the page" && vue.h(Child, { team });
+      },
+      { props: ["team"] },
+    );
+
+    const team = vue.ref("a");
+    const page = () => vue.h(Page, { key: team.value, team: team.value });
+    const app = createApp(() => (swap === "unmounts" ? page() : vue.h(vue.KeepAlive, page)));
+    app.mount({});
+    onTestFinished(() => app.unmount());
+
+    for (const [index, next] of ["a", "b", "a"].entries()) {
+      const before = team.value;
+      team.value = next;
+      await until(() => arrivals.length > 0, "the page has pushed");
+      expect(await arrivals.pop()).toBe(next);
+      if (before !== next) expect(await saves[before]?.()).toMatch(/params changed|join chat first/);
+
+      await endpoint.broadcast("chat", "said", { n: index });
+      await expect.poll(() => views[next]?.()).toBe(`${next} ${index + 1}`);
+    }
+    expect(strayRuns()).toEqual([]);
+  });
+});
+
+it("a binding that follows another one joins with its own params", async () => {
+  const { client } = await openServer();
+  const [a, b] = ["a", "b"].map((team) => bindChannel(client, "chat", { team }));
+
+  const stop = a?.subscribe(() => {});
+  expect(await a?.push("save", { team: "a" })).toBe("a");
+  stop?.();
+  expect(await b?.push("save", { team: "b" })).toBe("b");
+});
