@@ -30,7 +30,8 @@ export interface Revocable {
 /** What only a socket knows, after its `connect`. */
 export interface SocketNames {
   readonly id: string | undefined;
-  readonly userId: string | undefined;
+  /** The result of the socket's `user` function, or without one, its id. */
+  readonly user: string | undefined;
 }
 
 export interface RevocationLimits {
@@ -197,14 +198,9 @@ export class RevocationTable {
     return this.size > 0 && this.#covers(fingerprintKey(token, path), token);
   }
 
-  /** Whether a token is revoked under one of the names that its socket has given it. */
-  revokesAt({ id, userId }: SocketNames, token: Revocable): boolean {
-    if (this.size === 0) return false;
-
-    return (
-      (userId !== undefined && this.#covers(`user:${userId}`, token)) ||
-      (id !== undefined && this.#covers(`socket:${id}`, token))
-    );
+  /** Whether a token is revoked under a name that its socket has given it. */
+  revokesAs(kind: "user" | "socket", name: string | undefined, token: Revocable): boolean {
+    return this.size > 0 && name !== undefined && this.#covers(`${kind}:${name}`, token);
   }
 
   revokesUnnamed(token: Revocable): boolean {

@@ -207,13 +207,27 @@ export class SignOuts {
     if (at === undefined) return false;
     if (!token.subject && !at.namesUsers && revocations.revokesUnnamed(token)) return true;
 
-    if (revocations.revokesAt(at, token)) {
+    // An id names the user only if nothing else does.
+    const user = at.namesUsers || !token.subject ? at.user : undefined;
+    const isUserRevoked = revocations.revokesAs("user", user, token);
+    if (isUserRevoked || revocations.revokesAs("socket", at.id, token)) {
+      if (isUserRevoked && token.subject) this.#reportOtherSubject(token, at.path);
       this.#passOn(token, at.path);
       return true;
     }
 
     // Clients may share a token. The first socket that has told one of them from the others keeps admitting those.
     return revocations.hasFingerprint(token) && !revocations.hasFingerprint(token, at.path);
+  }
+
+  /** The other entrances know this user only by the subject, and still accept the tokens that this socket hasn't met. */
+  #reportOtherSubject(token: Revocable, path: string): void {
+    const { revocations } = this.#auth;
+    if (this.entrances.count === 1 || !revocations.hasSpace || revocations.hasFingerprint(token)) return;
+
+    this.#reportGap([
+      `only ${path} knows the revoked name, because its user function returns it, so this user's other tokens may still work elsewhere: revoke their sub instead`,
+    ]);
   }
 
   /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */

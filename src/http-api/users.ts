@@ -50,7 +50,7 @@ const RIGHTS = {
 } as const;
 
 /** As an entrance, the API has no names for a client. Its `path` is that of no socket. */
-const API = { path: "api", namesUsers: false, id: undefined, userId: undefined };
+const API = { path: "api", namesUsers: false, id: undefined, user: undefined };
 
 const NAME_THE_USER =
   "add token: { subject, issuedAtS, claims } to the rights, so that revocations apply, or anonymous: true if there is no user";

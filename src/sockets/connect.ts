@@ -110,9 +110,9 @@ export function openSession(mount: Mount, accepted: AcceptedConnect, sink: Sink)
   mount.counters.connects_total++;
   mount.metrics.connects[accepted.transport].add("ok");
 
-  const { credential, inputs } = accepted;
+  const { credential } = accepted;
   if (mount.auth !== undefined && credential !== undefined) {
-    session.attach(new SessionAuth(session, mount.auth, credential, inputs));
+    session.attach(new SessionAuth(session, mount.auth, credential, accepted));
   }
   for (const listener of mount.sessionListeners) listener(session);
 

@@ -41,8 +41,8 @@ describe("a table of revocations", () => {
     [{ key: "token:t1", issuedBeforeS: 901 }, { tokenId: "t2" }, false],
   ])("with %j revokes the token %j: %s", (entry, about, revoked) => {
     const table = tableOf([entry]);
-    const names = { id: "user:ada", userId: undefined, ...about };
-    expect(table.revokes(token(about)) || table.revokesAt(names, token(about))).toBe(revoked);
+    const names = { id: "user:ada", ...about };
+    expect(table.revokes(token(about)) || table.revokesAs("socket", names.id, token(about))).toBe(revoked);
   });
 
   it("revokes no token while it is empty", () => {
@@ -131,7 +131,9 @@ describe("revocations that nodes exchange", () => {
           ({ key, issuedBeforeS }) => !key.startsWith("token:") || (revocable.issuedAtS ?? 0) < issuedBeforeS,
         );
         const revokes = (table: RevocationTable) =>
-          table.revokes(revocable) || table.revokesAt(revocable, revocable);
+          table.revokes(revocable) ||
+          table.revokesAs("socket", revocable.id, revocable) ||
+          table.revokesAs("user", revocable.userId, revocable);
         if (revokes(tableOf(lasting))) expect(revokes(tableOf(received, max))).toBe(true);
       }),
     );

@@ -533,6 +533,47 @@ it("a token whose user only another socket knows is refused before any sign-out"
   });
 });
 
+describe("a user whom the socket's user function names, and whose token has another subject", () => {
+  const tokenOfAda = (claims: Claims = {}) => tokenOf({ sub: "7", name: "ada", ...claims });
+
+  it.each(["ada", "7"])("is signed out as %s", async (user) => {
+    const reported: unknown[] = [];
+    const node = await start({ namesUser: true, onError: (error) => reported.push(String(error)) });
+    const [open, unused] = [tokenOfAda(), tokenOfAda({ n: 2 })];
+    const [ofAda, ofOmar] = [
+      await node.connect(open),
+      await node.connect(tokenOf({ sub: "8", name: "omar" })),
+    ];
+
+    await node.endpoint.revokeAndWait({ user });
+    await until(() => ofAda.closing, "the connection is closed");
+
+    expect([ofAda.closing?.code, ofOmar.closing]).toEqual([4003, undefined]);
+    expect([await node.statusOf(open), await node.statusOf(unused)]).toEqual([401, 401]);
+    expect(await node.statusOf(tokenOfAda({ iat: nowS() }))).toBe(200);
+
+    // Only the socket knows that name, so it has to meet a token before the other entrances refuse it.
+    const report = expect.stringMatching(/revocation_incomplete.*\/socket.*sub/);
+    expect(reported).toEqual(user === "ada" ? [report, report] : []);
+  });
+
+  it("can't renew with a token from before the sign-out", async () => {
+    const node = await start({ namesUser: true });
+    const client = await node.connect(tokenOfAda());
+    node.endpoint.revoke({ user: "ada", issuedBefore: new Date(Date.now() - 30_000) });
+
+    const old = tokenOfAda({ iat: nowS() - 60 });
+    await sendJson(client, [null, "1", "phoenix", "access_token", { access_token: old }]);
+    expect(await nextJson(client)).toMatchObject({ 4: { response: { reason: "token revoked" } } });
+  });
+
+  it("isn't signed out by the name of a socket id", async () => {
+    const node = await start();
+    await node.endpoint.revokeAndWait({ user: "socket:ada" });
+    expect(await node.statusOf(tokenOfAda())).toBe(200);
+  });
+});
+
 it("the tokens of a revoked socket never crowd other users out, and the log says if they can't be passed on", async () => {
   const logger = new MemoryLogger();
   const node = await start({ auth: { revocationsMax: 10 }, logger });
