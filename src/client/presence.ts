@@ -45,8 +45,8 @@ export class Presences {
     return this.#keys.size + this.#unlisted;
   }
 
-  /** Call it for each join: the server sends the list again. */
-  joining(): void {
+  /** Call it for each accepted join: the server sends the list again. Earlier changes are dropped, because those after them may be lost. */
+  joined(): void {
     this.#earlyDiffs = [];
   }
 

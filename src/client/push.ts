@@ -13,6 +13,7 @@ export const retryWindowMs = 60_000;
 export interface PushTopic {
   readonly name: string;
   readonly joinRef: string | null;
+  readonly status?: string;
   /** Whether the server accepts messages now. */
   readonly canPush: boolean;
   /** Whether the server deduplicates a retried push. */

@@ -1,3 +1,4 @@
+import type { Handle } from "./handle.js";
 import type { Socket } from "./socket.js";
 import type { ChannelStatus, Topic } from "./topic.js";
 
@@ -8,7 +9,7 @@ export interface TopicHandle {
   readonly error: unknown;
   readonly hasEnded: boolean;
   socket(): Socket;
-  handle?(): { readonly isNewcomer: boolean };
+  handle?(): Pick<Handle, "isNewcomer" | "lease">;
   on(event: string, listener: () => void): () => void;
   onStatus(listener: () => void): () => void;
 }

@@ -13,7 +13,7 @@ import {
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { z } from "zod";
-import { type Client, connect, otherPresences, setPresence } from "../../src/client.js";
+import { type Client, connect, otherPresences, presenceList, setPresence } from "../../src/client.js";
 import { channel, memoryStore, presence, socket } from "../../src/index.js";
 import * as hooks from "../../src/react.js";
 import { openReactPage } from "../support/browser/react-page.js";
@@ -201,6 +201,17 @@ describe.each([
     await shows("open ada,bob 2");
     await until(() => others.entries[0]?.meta.x === 1, "the other page has the cursor");
   });
+});
+
+it("a presence list has no ghost after a quick rejoin", async () => {
+  const { client } = await openPage(({ client }) => hooks.useChannel(client, "counter").status);
+  const chat = client.channel("chat");
+  const list = presenceList(chat);
+  await chat.join({ team: "a" });
+  await chat.rejoin({ team: "b" });
+  await chat.push("ping");
+
+  await expect.poll(() => list.entries.flatMap(({ metas }) => metas).length).toBe(1);
 });
 
 describe("a hidden listener whose channel is in a visible parent", () => {
@@ -585,19 +596,56 @@ describe("a hidden component beside others", () => {
         await until(() => client.status === "open", "the new connection");
       }
       await render("hidden", [member("header"), member("page", b)]);
-      expect(await call("header")).toBe("params changed");
+      expect(await call("header")).toBe(
+        who === "another user" ? "another user has signed in" : "params changed",
+      );
     },
   );
 
-  it("pushes with the params of its visible layout after a sign-in", async () => {
+  it.each([
+    ["ada", "during", "a"],
+    ["ada", "after", "a"],
+    ["bob", "during", "another user has signed in"],
+    ["bob", "after", "another user has signed in"],
+  ])("pushes only for its own user: %s, %s the sign-in", async (user, when, outcome) => {
     const { client, session, member, render, call } = await openMembers();
     await render("visible", [member("page")], [member("layout", a)]);
     await call("page");
     await render("hidden", [member("page")], [member("layout", a)]);
 
-    session.user = "bob";
-    await client.renewToken();
-    expect([await call("layout"), await call("page")]).toEqual(["a", "a"]);
+    session.user = user;
+    const signedIn = client.renewToken();
+    if (when === "after") await signedIn.then(() => call("layout"));
+    expect(await call("page")).toBe(outcome);
+
+    await render("visible", [member("page")], [member("layout", a)]);
+    expect(await call("page")).toBe("a");
+  });
+
+  it.each([
+    ["a visible one without params", undefined, a],
+    ["a visible one with params", a, undefined],
+  ])("neither moves %s, nor shares its join", async (_name, visible, hidden) => {
+    const { member, render, call } = await openMembers();
+    await render("visible", [member("hidden", hidden)]);
+    await call("hidden");
+    await render("hidden", [member("hidden", hidden)], [member("visible", visible)]);
+
+    expect([await call("hidden"), await call("visible")]).toEqual([
+      "params changed",
+      visible?.team ?? "none",
+    ]);
+  });
+
+  it("is told why its push has ended, if another hidden one needs the topic", async () => {
+    const { member, render, call } = await openMembers();
+    await render("visible", [member("a", a)]);
+    await call("a");
+    await render("hidden", [member("a", a), member("b", b)]);
+
+    const first = call("a");
+    await Promise.resolve();
+    expect([await call("b"), await first]).toEqual(["b", "params changed"]);
   });
 
   it("neither moves a visible one to its team, nor pushes for that one's team after a sign-in", async () => {
@@ -611,7 +659,7 @@ describe("a hidden component beside others", () => {
 
     session.user = "bob";
     await client.renewToken();
-    expect([await call("visible"), await call("hidden")]).toEqual(["b", "params changed"]);
+    expect([await call("visible"), await call("hidden")]).toEqual(["b", "another user has signed in"]);
   });
 
   it("doesn't push into the next room, which a visible one has joined", async () => {

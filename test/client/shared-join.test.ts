@@ -1,5 +1,6 @@
 /** Components share the join of a topic, whose params can select a tenant. No push may run for another page's team. */
 
+import fc from "fast-check";
 import {
   Activity,
   createElement,
@@ -12,12 +13,12 @@ import {
   useLayoutEffect,
   useState,
 } from "react";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import * as vue from "vue";
 import { WebSocket } from "ws";
 import { z } from "zod";
 import { bindChannel } from "../../src/bindings.js";
-import { connect } from "../../src/client.js";
+import { connect, otherPresences } from "../../src/client.js";
 import { channel, socket } from "../../src/index.js";
 import * as hooks from "../../src/react.js";
 import * as composables from "../../src/vue.js";
@@ -46,17 +47,22 @@ async function openServer() {
           return { team };
         },
       )
+      .presence(z.object({ x: z.number() }))
       .on("save", z.object({ team: z.string() }), (ch, { team }) => {
         runs.push(`${team} as ${teams.get(ch)}`);
         return teams.get(ch);
       }),
   );
   const { port, endpoint } = await start({ sockets: { "/socket": app } });
-  const client = connect<typeof app>(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket });
-  onTestFinished(() => client.disconnect());
+  function connectOther(params = { other: "yes" }) {
+    const client = connect<typeof app>(`ws://127.0.0.1:${port}/socket`, { transport: WebSocket, params });
+    onTestFinished(() => client.disconnect());
+    return client;
+  }
+  const client = connectOther({ other: "no" });
 
   const strayRuns = () => runs.filter((run) => new Set(run.split(" as ")).size > 1);
-  return { client, endpoint, joins, runs, strayRuns };
+  return { client, connectOther, endpoint, joins, runs, strayRuns };
 }
 
 /** Renders outside of `act`, which would run layout effects and other effects in one turn. */
@@ -152,18 +158,20 @@ describe("React", () => {
   async function openPages() {
     const server = await openServer();
     const screen = await openScreen();
+    const rejoins: Record<string, (params?: object) => Promise<unknown>> = {};
     const saves: Record<string, () => Promise<unknown>> = {};
 
     function Page({ id, params, pending }: { id: string; params: object; pending?: Promise<unknown> }) {
       const chat = hooks.useChannel(server.client, "chat", params);
       const list = hooks.useEventList(chat, "said").map(({ n }) => n);
+      rejoins[id] = chat.rejoin;
       saves[id] = () => outcomeOf(chat.push("save", { team: id }));
       if (pending) use(pending);
       return `${id}:${chat.reply?.team}${list} `;
     }
     const page = (id: string, params = {}, pending?: Promise<unknown>) =>
       createElement(Page, { key: id, id, params, ...(pending && { pending }) });
-    return { ...server, ...screen, page, save: (id: string) => saves[id]?.() };
+    return { ...server, ...screen, page, rejoins, save: (id: string) => saves[id]?.() };
   }
 
   it.each([
@@ -220,16 +228,116 @@ describe("React", () => {
   });
 
   it.each([
-    ["some of the params", { team: "a" }],
-    ["the params that the first one has by now", { team: "a", name: "new" }],
-  ])("a second component pushes if it has %s", async (_name, params) => {
+    ["some of the params", { team: "a" }, { team: "a" }, ["a"]],
+    ["more params", { team: "a" }, { team: "a", name: "x" }, ["a", "a"]],
+    ["the params that the first one has by now", { team: "b" }, { team: "b" }, ["a", "b"]],
+  ])("a second component pushes if it has %s", async (name, now, params, expected) => {
     const { render, shows, page, save, joins } = await openPages();
-    render([page("first", { team: "a", name: "old" })]);
+    const extra = name === "some of the params" && { name: "x" };
+    render([page("first", { team: "a", ...extra })]);
     await shows("first:a ");
 
-    render([page("first", { team: "a", name: "new" }), page("second", params)]);
+    render([page("first", { ...now, ...extra }), page("second", params)]);
+    await shows(`first:${params.team} second:${params.team} `);
+    expect([await save("second"), await save("first"), joins]).toEqual([params.team, params.team, expected]);
+  });
+
+  it.each(["rejoin", "renewToken"])(
+    "a component can't push once %s has switched another one's team",
+    async (how) => {
+      const { client, render, shows, page, save, rejoins } = await openPages();
+      render([page("b", { team: "a" }), page("a", { team: "a" })]);
+      await shows("b:a a:a ");
+
+      render([page("b", { team: "b" }), page("a", { team: "a" }), "changed"]);
+      await shows("b:a a:a changed");
+      await (how === "rejoin" ? rejoins.b?.() : client.renewToken());
+      await shows("b:b a:b changed");
+      expect([await save("a"), await save("b")]).toEqual(["params changed", "b"]);
+
+      render([page("a", { team: "a" })]);
+      await shows("a:a ");
+    },
+  );
+
+  it("what a dialog passes to rejoin outlasts it, also for components that come later", async () => {
+    const { render, shows, page, save, rejoins, joins } = await openPages();
+    render([page("page", { team: "a" }), page("dialog", { team: "a" })]);
+    await shows("page:a dialog:a ");
+    await rejoins.dialog?.({ team: "b" });
+    expect(await save("page")).toBe("b");
+
+    render([page("page", { team: "a" }), page("later", { team: "a" }), page("tooltip")]);
+    await shows("page:b later:b tooltip:b ");
+    expect([await save("later"), await save("tooltip"), joins]).toEqual(["b", "b", ["a", "b"]]);
+  });
+
+  it("the component that is left gives later joins their params", async () => {
+    const { client, render, shows, page } = await openPages();
+    render([page("first", { team: "a" }), page("second", { team: "a" })]);
     await shows("first:a second:a ");
-    expect([await save("second"), joins]).toEqual(["a", ["a"]]);
+    render([page("second", { team: "b" })]);
+    await shows("second:a ");
+
+    await client.renewToken();
+    await shows("second:b ");
+  });
+
+  it("a page without params doesn't inherit them through a header", async () => {
+    const { render, shows, page } = await openPages();
+    render([page("header"), page("a", { team: "a" })]);
+    await shows("header:a a:a ");
+    render([page("header"), page("own")]);
+    await shows("header:none own:none ");
+  });
+
+  it("params that throw don't fail another component", async () => {
+    const { render, shows, page } = await openPages();
+    let session: { team: string } | undefined = { team: "a" };
+    const params = () => ({ team: (session as { team: string }).team });
+    render([page("a", params)]);
+    await shows("a:a ");
+
+    session = undefined;
+    render([page("a", params), page("header"), page("b", { team: "b" })]);
+    await shows("a:a header:a b:a ");
+  });
+
+  it("a header keeps its presence and its events when the page changes", async () => {
+    const { client, connectOther, endpoint, render, shows, page } = await openPages();
+    const heard: number[] = [];
+    function Header() {
+      const chat = hooks.useChannel(client, "chat");
+      const setPresence = hooks.useSetPresence(chat);
+      useEffect(() => setPresence({ x: 1 }), [setPresence]);
+      hooks.useEvent(chat, "said", ({ n }) => heard.push(n));
+      return null;
+    }
+    function Sender() {
+      useEffect(() => void endpoint.broadcast("chat", "said", { n: 1 }), []);
+      return null;
+    }
+    const header = createElement(Header, { key: "header" });
+    render([header, page("a", { team: "a" })]);
+    await shows("a:a ");
+
+    render([header, page("b", { team: "b" }), createElement(Sender, { key: "sender" })]);
+    await expect.poll(() => heard).toEqual([1]);
+
+    const other = connectOther().channel("chat");
+    const others = otherPresences(other);
+    await other.join();
+    await until(() => others.entries[0]?.meta.x === 1, "another client sees the header");
+  });
+
+  it("a thousand components call their params a few times each", async () => {
+    const { render, shows, page, client } = await openPages();
+    const params = vi.fn(() => ({}));
+    const Card = () => void hooks.useChannel(client, "chat", params);
+    render([...Array.from({ length: 1_000 }, (_, key) => createElement(Card, { key })), page("last")]);
+
+    await shows("last:none ");
+    expect(params.mock.calls.length).toBeLessThan(5_000);
   });
 
   it("a page doesn't replace the params of a plain channel", async () => {
@@ -241,9 +349,12 @@ describe("React", () => {
     expect(await save("b")).toBe("params changed");
   });
 
-  it("a suspended page gets its params and its list back from its fallback", async () => {
-    const { endpoint, render, shows, page, save } = await openPages();
-    const fallback = page("b", { team: "b" });
+  it.each([
+    ["other params", { team: "b" }, "params changed"],
+    ["no params", {}, "a"],
+  ])("a suspended page keeps its join, beside a fallback with %s", async (_name, ofFallback, outcome) => {
+    const { endpoint, render, shows, page, save, joins } = await openPages();
+    const fallback = page("b", ofFallback);
     const params = { team: "a", since: "-9" };
     render(createElement(Suspense, { key: 1, fallback }, page("a", params)));
     await shows("a:a ");
@@ -253,13 +364,96 @@ describe("React", () => {
       resume = resolve;
     });
     render(createElement(Suspense, { key: 1, fallback }, page("a", params), page("slow", {}, pending)), true);
-    await shows("b:b ");
+    await shows("b:a ");
+    expect(await save("b")).toBe(outcome);
     await endpoint.broadcast("chat", "said", { n: 1 });
 
     resume();
     await shows("a:a1 slow:a ");
-    expect(await save("a")).toBe("a");
+    expect([await save("a"), joins]).toEqual(["a", ["a"]]);
   });
+
+  const page = fc.record({
+    team: fc.constantFrom("a", "b", "none"),
+    mode: fc.constantFrom("visible", "visible", "hidden", "gone"),
+  });
+  const step = fc.record({
+    modes: fc.array(
+      page.map(({ mode }) => mode),
+      { minLength: 3, maxLength: 3 },
+    ),
+    hasHeader: fc.boolean(),
+    isUrgent: fc.boolean(),
+    reconnects: fc.boolean(),
+  });
+  const visits = fc.record({
+    teams: fc.array(
+      page.map(({ team }) => team),
+      { minLength: 3, maxLength: 3 },
+    ),
+    steps: fc.array(step, { minLength: 6, maxLength: 6 }),
+    inLayout: fc.boolean(),
+  });
+
+  it.each(fc.sample(visits, { seed: 1, numRuns: 40 }))(
+    "random visits %#",
+    async ({ teams, steps, inLayout }) => {
+      const { client, runs } = await openServer();
+      const { render } = await openScreen();
+      const useThisEffect = inLayout ? useLayoutEffect : useEffect;
+      const saves = new Map<string, () => Promise<unknown>>();
+      let rendered = -1;
+
+      function useSaves(id: string, team: string, params: object) {
+        const { push } = hooks.useChannel(client, "chat", params);
+        const save = () => outcomeOf(push("save", { team: `${id} ${team}` }));
+        saves.set(id, save);
+        useThisEffect(() => {
+          void save();
+          return () => void save();
+        }, []);
+      }
+      const Child = ({ id, team }: { id: string; team: string }) => void useSaves(`child-${id}`, team, {});
+      function Page({ id, team }: { id: string; team: string }) {
+        useSaves(`page-${id}`, team, team === "none" ? {} : { team });
+        return createElement(Child, { id, team });
+      }
+      const Header = () => void hooks.useChannel(client, "chat");
+      function Step({ index }: { index: number }) {
+        useEffect(() => {
+          rendered = index;
+        });
+        return null;
+      }
+
+      for (const [index, { modes, hasHeader, isUrgent, reconnects }] of steps.entries()) {
+        const pages = modes.map((mode, id) => {
+          const children = createElement(Page, { id: String(id), team: teams[id] ?? "" });
+          return mode !== "gone" && createElement(Activity, { key: id, mode, children });
+        });
+        const header = hasHeader && createElement(Header, { key: "header" });
+        render([header, ...pages, createElement(Step, { key: "step", index })], isUrgent);
+        await until(() => rendered === index, "the effects have run");
+        if (reconnects) await client.renewToken();
+
+        // Hidden and unmounted components push, too.
+        for (const save of saves.values()) await save();
+
+        const visible = teams.flatMap((team, id) => (modes[id] === "visible" ? [{ team, id }] : []));
+        const named = new Set(visible.map(({ team }) => team).filter((team) => team !== "none"));
+        if (named.size !== 1) continue;
+
+        for (const { id } of visible)
+          for (const kind of ["page", "child"])
+            expect(await saves.get(`${kind}-${id}`)?.()).toBe([...named][0]);
+      }
+
+      const ofPages = runs
+        .map((run) => run.split(" "))
+        .filter(([id, team]) => id?.startsWith("page") && team !== "none");
+      expect(ofPages.filter(([, team, , actual]) => team !== actual)).toEqual([]);
+    },
+  );
 });
 
 describe("Vue", () => {

@@ -14,7 +14,7 @@ interface Listener {
 }
 
 /** Listeners that return together, from the same position, share a replay. So they get their events in order. */
-const beginning = new WeakMap<ChannelLease, Map<string, Replay>>();
+const pendingReplays = new WeakMap<ChannelLease, Map<string, Replay>>();
 
 /** Returns an effect that listens and holds the lease. When it runs again, the listener first gets the kept events that it has missed. */
 export function resumingEffect(lease: ChannelLease | undefined, listen: Listen): () => () => void {
@@ -44,9 +44,9 @@ function positionOf(lease: ChannelLease, handle = lease.handle): string | undefi
 }
 
 function replayFrom(lease: ChannelLease, position: string): Replay {
-  const replays = beginning.get(lease) ?? new Map<string, Replay>();
+  const replays = pendingReplays.get(lease) ?? new Map<string, Replay>();
   const replay = replays.get(position) ?? new Replay(lease, position);
-  beginning.set(lease, replays.set(position, replay));
+  pendingReplays.set(lease, replays.set(position, replay));
 
   queueMicrotask(() => {
     if (replays.delete(position)) replay.start();
@@ -107,7 +107,7 @@ class Replay {
     if (lease.starts !== this.#starts || this.position === positionOf(lease)) {
       this.#end();
     } else if (this.#channel.status === "closed" && lease.channel.status !== "closed") {
-      // A refusal is the `error` of the lease's channel, too.
+      // It shares the join, and continues at its position. A refusal is the `error` of the lease's channel, too.
       this.#channel.join(undefined, true, () => true).catch(() => {});
     }
   }

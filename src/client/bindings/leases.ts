@@ -1,29 +1,19 @@
 import type { ChannelLease } from "./channel-lease.js";
 import type { UntypedClient } from "./untyped.js";
 
+/** The leases of one client. */
+export interface Leases {
+  readonly active: Set<ChannelLease>;
+  /** Those whose components are about to subscribe. */
+  readonly coming: Set<ChannelLease>;
+  /** The coming ones that no child has asked for their params yet. */
+  readonly unasked: Set<ChannelLease>;
+}
+
 const byClient = new WeakMap<UntypedClient, Leases>();
 
-/** The leases of one client. */
-export class Leases {
-  readonly active = new Set<ChannelLease>();
-  /** Those whose components are about to subscribe. */
-  readonly coming = new Set<ChannelLease>();
-  #isReviewDue = false;
-
-  static of(client: UntypedClient): Leases {
-    const leases = byClient.get(client) ?? new Leases();
-    byClient.set(client, leases);
-    return leases;
-  }
-
-  /** Lets the components that were overruled claim their topics again, once all that go in this turn are gone. */
-  reviewSoon(): void {
-    if (this.#isReviewDue) return;
-    this.#isReviewDue = true;
-
-    queueMicrotask(() => {
-      this.#isReviewDue = false;
-      for (const lease of [...this.active]) if (lease.claim.isOverruled && lease.isPresent) lease.touch();
-    });
-  }
+export function leasesOf(client: UntypedClient): Leases {
+  const leases = byClient.get(client) ?? { active: new Set(), coming: new Set(), unasked: new Set() };
+  byClient.set(client, leases);
+  return leases;
 }

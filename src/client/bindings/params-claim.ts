@@ -1,25 +1,36 @@
 import { keyOf, noParams } from "../join-params.js";
 import type { Params } from "../subscriber.js";
+import type { Topic } from "../topic.js";
 import type { ChannelLease } from "./channel-lease.js";
+import { covers, isEqual, read } from "./compare-params.js";
+
+/** What a component does about the join of its topic. `extend`: its params only add to those of the join. */
+export type Verdict = "share" | "extend" | "replace";
+
+/** Whose params a function returns. One that isn't listed is a plain channel's. */
+const claimsBySource = new WeakMap<() => Params, ParamsClaim>();
 
 /**
- * The params that a component wants for its topic. Components share one join, and its params can select a tenant. So the first component
- * with params decides while it's on the screen, then the next one does, and none pushes with params that contradict its own.
+ * The params that a component wants for its topic. Components share one join, and its params can select a tenant. So the component that
+ * has given them owns the join while it's on the screen, and one whose params contradict them can't push.
  */
 export class ParamsClaim {
-  /** Whether the topic was joined with other params when the component came. */
+  /** Whether the owner's params contradict these. */
   isOverruled = false;
   readonly #lease: ChannelLease;
   readonly #getGiven: () => Params;
   /** What `rejoin` has passed. */
   #overrides: Params | undefined;
   #keyBeforeMove: string | undefined;
+  /** The key of the join's params at the latest comparison, and whether they were equal to these. */
+  #compared: { readonly key: string; readonly isEqual: boolean } | undefined;
   /** The leases of the topic when the component was hidden. */
   #companions: readonly ChannelLease[] = [];
 
   constructor(lease: ChannelLease, getGiven: () => Params) {
     this.#lease = lease;
     this.#getGiven = getGiven;
+    this.own(this.current);
   }
 
   readonly current = (): Params => {
@@ -32,7 +43,13 @@ export class ParamsClaim {
   };
 
   get hasParams(): boolean {
-    return keyOf(this.current()) !== noParams;
+    return keyOf(read(this.current) ?? {}) !== noParams;
+  }
+
+  /** Makes this the owner of each join with these params. */
+  own(source: () => Params): () => Params {
+    claimsBySource.set(source, this);
+    return source;
   }
 
   override(params: object | undefined): void {
@@ -43,133 +60,194 @@ export class ParamsClaim {
   ofJoin(): () => Params {
     const lender = this.#lender;
     if (lender === undefined || this.hasParams) return this.current;
-    return () => ({ ...lender.current(), since: this.current().since });
+    return lender.own(() => ({ ...lender.current(), since: this.current().since }));
   }
 
   /** A component without params claims none, so it takes those of another one that is held. */
   ofRejoin(): () => Params {
-    const held = this.#lease.others.filter(({ isHeld }) => isHeld).map(({ claim }) => claim);
-    const source = [this, ...held].find((claim) => claim.hasParams && (claim === this || !claim.isOverruled));
+    const held = this.#lease.others.filter(({ isHeld, claim }) => isHeld && !claim.isOverruled);
+    const source = [this, ...held.map(({ claim }) => claim)].find(({ hasParams }) => hasParams);
     if (source === undefined || source === this) return this.current;
 
-    return () => {
+    return source.own(() => {
       const { since } = this.current();
       return { ...source.current(), ...(since !== undefined && { since }) };
-    };
+    });
   }
 
-  /** Compares the params with those of the topic's join. Returns whether they must replace these. */
-  settle(): boolean {
-    const { topic, isPresent } = this.#lease;
+  /** Compares the params of a component that comes with those of the join. `isEarly`: before the previous page's effects have ended. */
+  arrive(isEarly: boolean): Verdict {
     const key = this.#joinedKey;
-    const continues = !isPresent && key === this.#markedKey;
+    const continues = !this.#lease.isPresent && key === this.#markedKey;
 
-    this.isOverruled = false;
-    if (topic === undefined || key === noParams || continues) return false;
+    this.#agreeTo(key);
+    return key === undefined || continues ? "share" : this.#contest(key, isEarly);
+  }
 
-    const make = this.ofJoin();
-    const wanted = make();
-    const joined: Params = JSON.parse(key);
+  get needsReview(): boolean {
+    return this.isOverruled || this.#joinedKey !== this.#compared?.key;
+  }
 
-    if (!this.#mayDecide(wanted)) {
-      this.isOverruled = !covers(joined, wanted) && !this.#followsOverride(wanted);
-      return false;
+  /** The same for a component that has joined. */
+  review(): Verdict {
+    const key = this.#joinedKey;
+    if (key === undefined) return "share";
+
+    const owner = this.#owner;
+    if (owner === this) {
+      this.isOverruled = false;
+      this.#compared = { key, isEqual: true };
+      return "share";
     }
-    if (!covers(joined, wanted) || !covers(wanted, joined)) return true;
 
-    // Later joins must not ask a component that is gone.
-    topic.params.use({ make, key });
-    return false;
+    const follows = owner !== undefined && !this.isOverruled && this.#follows(owner, key);
+    this.#agreeTo(key);
+    return follows || this.#fitsJoin ? "share" : this.#contest(key, false);
   }
 
-  /** The component has joined again with its params. If it was overruled, now the others are. */
-  prevail(): void {
-    if (!this.isOverruled) return;
+  /** What the owner has passed to `rejoin` applies to all. And its params, such as a token, may have changed again since the join. */
+  #follows(owner: ParamsClaim, key: string): boolean {
+    const wanted = read(this.current) ?? {};
+    return (
+      covers(JSON.parse(key), { ...wanted, ...owner.#overrides }) || covers(read(owner.current) ?? {}, wanted)
+    );
+  }
+
+  #agreeTo(key: string | undefined): void {
     this.isOverruled = false;
-    for (const { claim, isPresent } of this.#lease.others) if (isPresent) claim.settle();
+    this.#compared =
+      key === undefined ? undefined : { key, isEqual: isEqual(JSON.parse(key), read(this.current)) };
   }
 
-  /** Whether another component on the screen has given the topic its params. */
-  get hasOwner(): boolean {
-    return this.#lease.others.some(({ claim }) => claim.#isOwner);
+  #contest(key: string, isEarly: boolean): Verdict {
+    const { topic, isPresent, others } = this.#lease;
+    const make = this.ofJoin();
+    const wanted = read(make);
+    if (topic === undefined || wanted === undefined) return "share";
+
+    const joined: Params = JSON.parse(key);
+    const owner = this.#stayingOwner(isEarly);
+    const isPinned = hasPlainChannel(topic);
+
+    if ((owner || isPinned) && covers(joined, wanted)) return "share";
+    if (owner && this.#inheritsOverrides(owner, wanted)) return "share";
+    if (isEqual(joined, wanted)) {
+      // Later joins must not ask a component that is gone.
+      topic.params.use({ make, key });
+      return "share";
+    }
+
+    // A hidden component moves no visible one, and none moves an owner that still wants something else.
+    const ofOwner = owner ? read(owner.current) : {};
+    const mayDecide = (isPresent || !this.#hasCompany) && ofOwner !== undefined && covers(wanted, ofOwner);
+    const harmsNobody = topic.stays.size === 0 && others.every((other) => other.isPresent);
+
+    if (mayDecide && covers(wanted, joined) && (harmsNobody || isPinned)) return "extend";
+    if (mayDecide && !isPinned) return "replace";
+
+    this.isOverruled = true;
+    return "share";
   }
 
-  /** Whether a push may be meant for other params than the topic has. Call it after `settle`. */
+  /** What a component has passed to `rejoin` also applies to those that come later with the same params. */
+  #inheritsOverrides(owner: ParamsClaim, wanted: Params): boolean {
+    return owner.#overrides !== undefined && covers(read(owner.#getGiven) ?? {}, wanted);
+  }
+
+  get isOwner(): boolean {
+    return this.#owner === this;
+  }
+
+  get #owner(): ParamsClaim | undefined {
+    const { topic } = this.#lease;
+    return topic && claimsBySource.get(topic.params.source.make);
+  }
+
+  #stayingOwner(isEarly: boolean): ParamsClaim | undefined {
+    const owner = this.#owner;
+    if (owner === undefined) return undefined;
+
+    const stays = owner.#lease.isPresent || (owner.#lease.isSuspended && !isEarly);
+    return stays && owner !== this ? owner : owner.handOver(this);
+  }
+
+  /** The owner has gone. Another component on the screen with the same params takes its place, and is returned. */
+  handOver(except?: ParamsClaim): ParamsClaim | undefined {
+    const [{ topic, others }, key] = [this.#lease, this.#joinedKey];
+    if (topic === undefined || key === undefined) return undefined;
+
+    const heir = others.find(({ claim, isPresent }) => {
+      if (!isPresent || claim === except) return false;
+      const hasAgreed = claim.#compared?.key === key && claim.#compared.isEqual;
+      return hasAgreed || isEqual(JSON.parse(key), { ...read(claim.current), ...this.#overrides });
+    })?.claim;
+    if (heir === undefined) return undefined;
+
+    heir.override(this.#overrides);
+    topic.params.source = { make: heir.current, key };
+    return heir;
+  }
+
+  /** Whether a push may be meant for other params than the topic has. */
   get isContested(): boolean {
-    if (this.isOverruled) return this.#contradictsOwners;
+    if (this.isOverruled) return true;
 
-    // Nothing tells which of the two pages a component without params belongs to.
+    // Nothing tells which of two pages a component without params belongs to.
     const hasRival = this.#lease.others.some(
-      ({ claim, isPresent }) => claim.isOverruled && isPresent && claim.#contradictsOwners,
+      ({ claim, isPresent }) => claim.isOverruled && isPresent && !claim.#fitsJoin,
     );
     return hasRival && !this.hasParams;
   }
 
-  /** Whether a call of this hidden component would run with params that it has never had. */
+  get #fitsJoin(): boolean {
+    return covers(JSON.parse(this.#joinedKey ?? noParams), read(this.ofJoin()) ?? {});
+  }
+
+  /** Whether a call of this hidden component would run with params that it has never had, or would move a visible one to its own. */
   get isDisplaced(): boolean {
-    if (this.#lease.state !== "hidden") return false;
+    const { state, topic, isPresent } = this.#lease;
+    if (state !== "hidden") return false;
+
     const [key, marked] = [this.#joinedKey, this.#markedKey];
-    if (key !== noParams && key === marked) return false;
+    if (key !== undefined && key === marked) return false;
 
-    const wanted = this.ofJoin()();
-    const lacksParams = keyOf(wanted) === noParams;
-    if (key !== noParams) return lacksParams || !(covers(JSON.parse(key), wanted) || this.#mayDecide(wanted));
-
-    const hadParams = marked === undefined ? this.#companionsWithParams.length > 0 : marked !== noParams;
-    return lacksParams && hadParams;
+    if (keyOf(this.ofJoin()()) === noParams) {
+      const hadParams = marked === undefined ? this.#companionsWithParams.length > 0 : marked !== noParams;
+      if (hadParams) return true;
+      if (key === undefined || key === noParams) return false;
+    } else if (key === undefined || this.#fitsJoin) {
+      return false;
+    }
+    return !isPresent && topic !== undefined && (this.#hasCompany || hasPlainChannel(topic));
   }
 
   noteCompanions(): void {
-    this.#companions = [...new Set([...this.#companions, ...this.#lease.others])].filter(
-      ({ canReturn }) => canReturn,
-    );
+    const companions = new Set([...this.#companions, ...this.#lease.others]);
+    this.#companions = [...companions].filter(({ canReturn }) => canReturn);
   }
 
   forgetCompanions(): void {
     this.#companions = [];
   }
 
-  get #joinedKey(): string {
+  /** Undefined if nothing is subscribed to the topic. */
+  get #joinedKey(): string | undefined {
     const { topic } = this.#lease;
-    return (topic?.subscribers.size && topic.params.keyOfPushes) || noParams;
+    return topic?.subscribers.size ? topic.params.keyOfPushes : undefined;
   }
 
-  /** The key of the params that the component was content with when it was hidden. */
+  /** The key of the params that the component had agreed to when it was hidden. */
   get #markedKey(): string | undefined {
     const { bookmark } = this.#lease;
-    return bookmark?.hasSameIdentity && !this.isOverruled ? bookmark.key : undefined;
+    return bookmark?.hasSameIdentity && !this.#wasContested ? bookmark.key : undefined;
   }
 
-  /** Plain channels keep their params. Components without params follow one that has some, if it's on the screen. */
-  #mayDecide(wanted: Params): boolean {
-    const { others, topic, isPresent } = this.#lease;
-    const needsTopicAlone = !isPresent || keyOf(wanted) === noParams;
-
-    const isTaken = others.some((other) => (needsTopicAlone ? other.claim.#isInTopic : other.claim.#isOwner));
-    return !isTaken && [...(topic?.subscribers ?? [])].every(({ lease }) => lease);
+  get #wasContested(): boolean {
+    return this.isOverruled || this.#companions.some(({ claim }) => claim.isOverruled);
   }
 
-  get #isInTopic(): boolean {
-    return this.#lease.isPresent && this.#lease.channel.status !== "closed";
-  }
-
-  get #isOwner(): boolean {
-    return this.#isInTopic && !this.isOverruled && this.hasParams;
-  }
-
-  get #owners(): ParamsClaim[] {
-    return this.#lease.others.map(({ claim }) => claim).filter((claim) => claim.#isOwner);
-  }
-
-  /** An owner's params, such as a token, can have changed since the join. */
-  get #contradictsOwners(): boolean {
-    const wanted = this.ofJoin()();
-    return !this.#owners.some((owner) => covers(owner.current(), wanted));
-  }
-
-  /** What a component passes to `rejoin` applies to all that have the same params. */
-  #followsOverride(wanted: Params): boolean {
-    return this.#owners.some((owner) => owner.#overrides && covers(owner.#getGiven(), wanted));
+  get #hasCompany(): boolean {
+    return this.#lease.others.some(({ isPresent, channel }) => isPresent && channel.status !== "closed");
   }
 
   /** The params of a component that still has the topic after this one has moved on. Mounted ones come first. */
@@ -186,20 +264,19 @@ export class ParamsClaim {
 
   /** Another component that had the topic when this one was hidden, and that still has the same params. */
   get #lender(): ParamsClaim | undefined {
+    if (this.#wasContested) return undefined;
+
     const key = this.#lease.bookmark?.key;
     return this.#companionsWithParams.find((other) => keyOf(other.current()) === key);
   }
 
   get #companionsWithParams(): ParamsClaim[] {
     const companions = this.#companions.filter(({ canReturn, isCurrent }) => canReturn && isCurrent);
-    return companions.map(({ claim }) => claim).filter((claim) => claim.hasParams);
+    return companions.map(({ claim }) => claim).filter(({ hasParams }) => hasParams);
   }
 }
 
-/** Whether `all` has each of `some`, with the same value. `since` doesn't count, because each handle has its own. */
-function covers(all: Params, some: Params): boolean {
-  return Object.entries(some).every(
-    ([name, value]) =>
-      name === "since" || value === undefined || JSON.stringify(value) === JSON.stringify(all[name]),
-  );
+/** A plain channel, which may be a Yjs provider's, keeps the params that it has joined with. */
+function hasPlainChannel({ subscribers }: Topic): boolean {
+  return [...subscribers].some(({ lease }) => lease === undefined);
 }

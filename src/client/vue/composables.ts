@@ -1,4 +1,5 @@
 import {
+  type ComponentInternalInstance,
   type ComputedRef,
   computed,
   getCurrentInstance,
@@ -73,12 +74,18 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Source<Topic | null | undefined>,
   ...[params, options]: WithOptions<Sources<JoinArguments<TypesAt<App, Topic>>>, TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = bindingsByTopic(client, () => toValue(params), options, untrack);
+  const component = getCurrentInstance();
+  const createBinding = bindingsByTopic(client, () => toValue(params), options, untrack);
+  const bindingOf = memoizeLast((name: string | null | undefined) => {
+    const binding = createBinding(name);
+    if (isDeactivated(component)) binding.lease?.conceal();
+    return binding;
+  });
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
 
   // A page in `<KeepAlive>` stays joined, unless the next one needs the topic with other params.
-  if (getCurrentInstance()) {
+  if (component) {
     onActivated(() => getBinding().lease?.reveal());
     onDeactivated(() => getBinding().lease?.conceal());
   }
@@ -175,6 +182,10 @@ export function useConnectionStatus(client: Connectable): ComputedRef<Connection
 export function useConnectionError(client: Connectable): ComputedRef<ConnectError | undefined> {
   const connection = useBinding(() => bindConnection(client));
   return computed(() => connection.value.error);
+}
+
+function isDeactivated(component: ComponentInternalInstance | null | undefined): boolean {
+  return Boolean(component && (component.isDeactivated || isDeactivated(component.parent)));
 }
 
 function toValue<Value>(source: Source<Value>): Value {
