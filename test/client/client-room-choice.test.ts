@@ -51,7 +51,7 @@ it("a join that is answered during a sign-in shows only the room of the next con
   await until(() => rooms === 1, "the first room is open");
 
   await endpoint.room("visit").call("end");
-  waiting[1]?.();
+  (await until(() => waiting[1], "the client asks for its token"))();
   await Promise.all([renewed, joined]);
   expect([...shown]).toEqual([2]);
 });

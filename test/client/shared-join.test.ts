@@ -303,32 +303,41 @@ describe("React", () => {
     await shows("a:a header:a b:a ");
   });
 
-  it("a header keeps its presence and its events when the page changes", async () => {
-    const { client, connectOther, endpoint, render, shows, page } = await openPages();
-    const heard: number[] = [];
-    function Header() {
-      const chat = hooks.useChannel(client, "chat");
-      const setPresence = hooks.useSetPresence(chat);
-      useEffect(() => setPresence({ x: 1 }), [setPresence]);
-      hooks.useEvent(chat, "said", ({ n }) => heard.push(n));
-      return null;
-    }
-    function Sender() {
-      useEffect(() => void endpoint.broadcast("chat", "said", { n: 1 }), []);
-      return null;
-    }
-    const header = createElement(Header, { key: "header" });
-    render([header, page("a", { team: "a" })]);
-    await shows("a:a ");
+  it.each(["later", "right after the join"])(
+    "a header keeps its presence and its events if the page changes %s",
+    async (when) => {
+      const { client, connectOther, endpoint, render, shows, page } = await openPages();
+      const heard: unknown[] = [];
+      function Header() {
+        const chat = hooks.useChannel(client, "chat");
+        const setPresence = hooks.useSetPresence(chat);
+        useEffect(() => setPresence({ x: 1 }), [setPresence]);
+        hooks.useEvent(chat, "said", ({ n }) => heard.push(n));
+        hooks.useHistoryNotice(chat, () => heard.push("gap"));
+        return null;
+      }
+      function Sender() {
+        useEffect(() => void endpoint.broadcast("chat", "said", { n: 1 }), []);
+        return null;
+      }
+      const header = createElement(Header, { key: "header" });
+      render([header, page("a", { team: "a" })]);
+      await shows("a:a ");
+      if (when === "later") {
+        await endpoint.broadcast("chat", "said", { n: 0 });
+        await until(() => heard.pop() === 0, "the header has a position");
+      }
 
-    render([header, page("b", { team: "b" }), createElement(Sender, { key: "sender" })]);
-    await expect.poll(() => heard).toEqual([1]);
+      render([header, page("b", { team: "b" }), createElement(Sender, { key: "sender" })]);
+      await until(() => heard.length > 0, "the header has the event, or is told");
+      if (when === "later") expect(heard).toEqual([1]);
 
-    const other = connectOther().channel("chat");
-    const others = otherPresences(other);
-    await other.join();
-    await until(() => others.entries[0]?.meta.x === 1, "another client sees the header");
-  });
+      const other = connectOther().channel("chat");
+      const others = otherPresences(other);
+      await other.join();
+      await until(() => others.entries[0]?.meta.x === 1, "another client sees the header");
+    },
+  );
 
   it("a thousand components call their params a few times each", async () => {
     const { render, shows, page, client } = await openPages();

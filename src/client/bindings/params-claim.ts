@@ -2,6 +2,7 @@ import { keyOf, noParams } from "../join-params.js";
 import type { Params } from "../subscriber.js";
 import type { Topic } from "../topic.js";
 import type { ChannelLease } from "./channel-lease.js";
+import { Companions } from "./companions.js";
 import { covers, isEqual, read } from "./compare-params.js";
 
 /** What a component does about the join of its topic. `extend`: its params only add to those of the join. */
@@ -17,6 +18,7 @@ const claimsBySource = new WeakMap<() => Params, ParamsClaim>();
 export class ParamsClaim {
   /** Whether the owner's params contradict these. */
   isOverruled = false;
+  readonly companions = new Companions();
   readonly #lease: ChannelLease;
   readonly #getGiven: () => Params;
   /** What `rejoin` has passed. */
@@ -24,8 +26,6 @@ export class ParamsClaim {
   #keyBeforeMove: string | undefined;
   /** The key of the join's params at the latest comparison, and whether they were equal to these. */
   #compared: { readonly key: string; readonly isEqual: boolean } | undefined;
-  /** The leases of the topic when the component was hidden. */
-  #companions: readonly ChannelLease[] = [];
 
   constructor(lease: ChannelLease, getGiven: () => Params) {
     this.#lease = lease;
@@ -58,7 +58,7 @@ export class ParamsClaim {
 
   /** A hidden component without params borrows those that it has shared. */
   ofJoin(): () => Params {
-    const lender = this.#lender;
+    const lender = this.companions.lenderOf(this.#lease.bookmark?.key);
     if (lender === undefined || this.hasParams) return this.current;
     return lender.own(() => ({ ...lender.current(), since: this.current().since }));
   }
@@ -142,6 +142,7 @@ export class ParamsClaim {
     const mayDecide = (isPresent || !this.#hasCompany) && ofOwner !== undefined && covers(wanted, ofOwner);
     const harmsNobody = topic.stays.size === 0 && others.every((other) => other.isPresent);
 
+    this.#compared = undefined;
     if (mayDecide && covers(wanted, joined) && (harmsNobody || isPinned)) return "extend";
     if (mayDecide && !isPinned) return "replace";
 
@@ -212,22 +213,13 @@ export class ParamsClaim {
     if (key !== undefined && key === marked) return false;
 
     if (keyOf(this.ofJoin()()) === noParams) {
-      const hadParams = marked === undefined ? this.#companionsWithParams.length > 0 : marked !== noParams;
+      const hadParams = marked === undefined ? this.companions.haveParams : marked !== noParams;
       if (hadParams) return true;
       if (key === undefined || key === noParams) return false;
     } else if (key === undefined || this.#fitsJoin) {
       return false;
     }
     return !isPresent && topic !== undefined && (this.#hasCompany || hasPlainChannel(topic));
-  }
-
-  noteCompanions(): void {
-    const companions = new Set([...this.#companions, ...this.#lease.others]);
-    this.#companions = [...companions].filter(({ canReturn }) => canReturn);
-  }
-
-  forgetCompanions(): void {
-    this.#companions = [];
   }
 
   /** Undefined if nothing is subscribed to the topic. */
@@ -239,11 +231,8 @@ export class ParamsClaim {
   /** The key of the params that the component had agreed to when it was hidden. */
   get #markedKey(): string | undefined {
     const { bookmark } = this.#lease;
-    return bookmark?.hasSameIdentity && !this.#wasContested ? bookmark.key : undefined;
-  }
-
-  get #wasContested(): boolean {
-    return this.isOverruled || this.#companions.some(({ claim }) => claim.isOverruled);
+    const wasContested = this.isOverruled || this.companions.disagree;
+    return bookmark?.hasSameIdentity && !wasContested ? bookmark.key : undefined;
   }
 
   get #hasCompany(): boolean {
@@ -260,19 +249,6 @@ export class ParamsClaim {
 
     const { since: _since, ...shared } = successor.claim.current();
     return shared;
-  }
-
-  /** Another component that had the topic when this one was hidden, and that still has the same params. */
-  get #lender(): ParamsClaim | undefined {
-    if (this.#wasContested) return undefined;
-
-    const key = this.#lease.bookmark?.key;
-    return this.#companionsWithParams.find((other) => keyOf(other.current()) === key);
-  }
-
-  get #companionsWithParams(): ParamsClaim[] {
-    const companions = this.#companions.filter(({ canReturn, isCurrent }) => canReturn && isCurrent);
-    return companions.map(({ claim }) => claim).filter(({ hasParams }) => hasParams);
   }
 }
 
