@@ -23,6 +23,8 @@ import {
 /** A clock that differs by more must not revoke the tokens that other nodes sign next. */
 const SMALL_LEAD_MS_MAX = 1_000;
 
+const REPORTED_USERS_MAX = 1_000;
+
 const NO_ENTRANCES =
   "no node has told this process where tokens are accepted, so this socket's may still work: revoke the user or the tokenId instead, or use a publisher";
 
@@ -72,6 +74,8 @@ export class SignOuts {
   /** The latest time of the users' sign-outs that wait for `#revokeUnnamed`. 0: none waits. */
   #unnamedBeforeS = 0;
   #unnamedStored = Promise.resolve();
+  /** See `#reportOtherSubject`. */
+  readonly #reportedUsers = new Set<string>();
 
   constructor(auth: NodeRevocations, context: SignOutContext) {
     this.#auth = auth;
@@ -211,7 +215,7 @@ export class SignOuts {
     const user = at.namesUsers || !token.subject ? at.user : undefined;
     const isUserRevoked = revocations.revokesAs("user", user, token);
     if (isUserRevoked || revocations.revokesAs("socket", at.id, token)) {
-      if (isUserRevoked && token.subject) this.#reportOtherSubject(token, at.path);
+      if (isUserRevoked && user && token.subject) this.#reportOtherSubject(user, at.path);
       this.#passOn(token, at.path);
       return true;
     }
@@ -220,13 +224,14 @@ export class SignOuts {
     return revocations.hasFingerprint(token) && !revocations.hasFingerprint(token, at.path);
   }
 
-  /** The other entrances know this user only by the subject, and still accept the tokens that this socket hasn't met. */
-  #reportOtherSubject(token: Revocable, path: string): void {
-    const { revocations } = this.#auth;
-    if (this.entrances.count === 1 || !revocations.hasSpace || revocations.hasFingerprint(token)) return;
+  /** The application may have meant this client, so it's refused. But only a subject names a user at every entrance. */
+  #reportOtherSubject(user: string, path: string): void {
+    if (this.#reportedUsers.has(user)) return;
+    if (this.#reportedUsers.size >= REPORTED_USERS_MAX) this.#reportedUsers.clear();
+    this.#reportedUsers.add(user);
 
     this.#reportGap([
-      `only ${path} knows the revoked name, because its user function returns it, so this user's other tokens may still work elsewhere: revoke their sub instead`,
+      `${path} refuses a token with another sub, because its user function returns the revoked name. If you meant this user, revoke their sub, which works at every entrance. If not, give that function's results a prefix`,
     ]);
   }
 
@@ -237,7 +242,7 @@ export class SignOuts {
 
     // A user can have any number of tokens, and a full table would sign others out.
     if (!revocations.hasSpace) {
-      const fix = "revoke the user or the tokenId instead of a socket id, or raise auth.revocationsMax";
+      const fix = "revoke the token's sub or its tokenId instead, or raise auth.revocationsMax";
       if (this.entrances.count > 1)
         this.#context.logger.error("no space to tell other entrances of a revoked token", { path, fix });
       return;

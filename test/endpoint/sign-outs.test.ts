@@ -554,7 +554,7 @@ describe("a user whom the socket's user function names, and whose token has anot
 
     // Only the socket knows that name, so it has to meet a token before the other entrances refuse it.
     const report = expect.stringMatching(/revocation_incomplete.*\/socket.*sub/);
-    expect(reported).toEqual(user === "ada" ? [report, report] : []);
+    expect(reported).toEqual(user === "ada" ? [report] : []);
   });
 
   it("can't renew with a token from before the sign-out", async () => {
