@@ -183,23 +183,28 @@ it("a component that returns to its topic joins with its current params", async 
   expect(said).toEqual(["chat:1 new hi"]);
 });
 
-it("a component that has moved on doesn't affect the pushes of those that stay", async () => {
-  const { client, network, said } = await open();
-  const topic = ref("chat:1");
-  effectScope().run(() => useChannel(client, topic, { key: "a" }));
-  const stays = client.channel("chat:1");
-  await settled(stays.join());
+it.each([
+  ["a", ["chat:1 a hi"], undefined],
+  ["b", [], "params changed"],
+])(
+  "a channel's push keeps the params of a component that has moved on, if the next has %s",
+  async (key, run, reason) => {
+    const { client, network, said } = await open();
+    const topic = ref("chat:1");
+    effectScope().run(() => useChannel(client, topic, { key: "a" }));
+    const stays = client.channel("chat:1");
+    await settled(stays.join());
 
-  network.drop(0);
-  topic.value = "chat:2";
-  await pass(5_000);
+    network.drop(0);
+    topic.value = "chat:2";
+    await pass(5_000);
 
-  network.drop(500);
-  const pushed = stays.push("say", { text: "hi" });
-  bindChannel(client, "chat:1", { key: "b" }).subscribe(() => {});
-  await settled(pushed);
-  expect(said).toEqual(["chat:1 a hi"]);
-});
+    network.drop(500);
+    const pushed = stays.push("say", { text: "hi" }).catch((error) => error.reason);
+    bindChannel(client, "chat:1", { key }).subscribe(() => {});
+    expect([await settled(pushed), said]).toEqual([reason, run]);
+  },
+);
 
 describe("a component that opens another chat", () => {
   async function openWindow() {

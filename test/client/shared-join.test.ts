@@ -272,15 +272,38 @@ describe("React", () => {
     expect([await save("later"), await save("tooltip"), joins]).toEqual(["b", "b", ["a", "b"]]);
   });
 
-  it("the component that is left gives later joins their params", async () => {
+  it("the component that is left gives the join its params", async () => {
     const { client, render, shows, page } = await openPages();
     render([page("first", { team: "a" }), page("second", { team: "a" })]);
     await shows("first:a second:a ");
     render([page("second", { team: "b" })]);
-    await shows("second:a ");
-
-    await client.renewToken();
     await shows("second:b ");
+
+    render([page("second", { team: "c" }), "changed"]);
+    await shows("second:b changed");
+    await client.renewToken();
+    await shows("second:c changed");
+  });
+
+  it("a form without params adds its override to those of the page", async () => {
+    const { render, shows, page, save, rejoins } = await openPages();
+    render([page("a", { team: "a" }), page("form")]);
+    await shows("a:a form:a ");
+
+    expect(await rejoins.form?.({ name: "x" })).toEqual({ team: "a" });
+    expect([await save("a"), await save("form")]).toEqual(["a", "a"]);
+  });
+
+  it("a plain channel without params follows the next page", async () => {
+    const { client, render, shows, page, save } = await openPages();
+    render(page("a", { team: "a" }));
+    await shows("a:a ");
+    const plain = client.channel("chat");
+    await plain.join();
+
+    render(page("b", { team: "b" }));
+    await shows("b:b ");
+    expect([await save("b"), await save("a"), plain.reply]).toEqual(["b", "join chat first", { team: "b" }]);
   });
 
   it("a page without params doesn't inherit them through a header", async () => {
@@ -534,6 +557,103 @@ describe("Vue", () => {
       await expect.poll(() => views[next]?.()).toBe(`${next} ${index + 1}`);
     }
     expect(strayRuns()).toEqual([]);
+  });
+
+  function mount(render: () => unknown) {
+    const app = createApp(render as () => vue.VNode);
+    app.mount({});
+    onTestFinished(() => app.unmount());
+  }
+
+  it("a child without params pushes inside Suspense, when an asynchronous page appears", async () => {
+    const { client, joins } = await openServer();
+    const arrivals: Promise<unknown>[] = [];
+    const Child = vue.defineComponent(() => {
+      const { push } = composables.useChannel(client, "chat");
+      vue.onMounted(() => arrivals.push(outcomeOf(push("save", { team: "a" }))));
+      return nothing;
+    });
+    const Page = vue.defineComponent(async () => {
+      composables.useChannel(client, "chat", { team: "a" });
+      await new Promise(setImmediate);
+      return () => vue.h(Child);
+    });
+
+    const key = vue.ref(0);
+    mount(() => vue.h(vue.Suspense, null, () => vue.h(Page, { key: key.value })));
+    for (key.value of [0, 1]) {
+      await until(() => arrivals.length > 0, "the child has pushed");
+      expect(await arrivals.pop()).toBe("a");
+    }
+    expect(joins.filter((team) => team === "a")).toEqual(["a"]);
+  });
+
+  describe("a page in KeepAlive, whose params follow the route", () => {
+    async function openRoutes() {
+      const server = await openServer();
+      const route = vue.reactive({ team: "a" as string | undefined, token: "first" });
+      const saves: Record<string, () => Promise<unknown>> = {};
+      const activations: Promise<unknown>[] = [];
+
+      const Inner = vue.defineComponent(() => {
+        const own = route.team ?? "";
+        const chat = composables.useChannel(server.client, "chat", () => ({
+          team: route.team,
+          name: route.token,
+        }));
+        const save = () => outcomeOf(chat.push("save", { team: own }));
+        saves[own] = save;
+        vue.onActivated(() => activations.push(save()));
+        return nothing;
+      });
+      const Page = vue.defineComponent(() => () => vue.h(Inner));
+      const About = vue.defineComponent(() => nothing);
+      const Header = vue.defineComponent(() => {
+        composables.useChannel(server.client, "chat");
+        return nothing;
+      });
+      const page = () => (route.team ? vue.h(Page, { key: route.team }) : vue.h(About));
+      mount(() => vue.h("main", [vue.h(vue.KeepAlive, page), vue.h(Header)]));
+
+      async function visit(team: string | undefined) {
+        route.team = team;
+        await vue.nextTick();
+        if (team) expect(await until(() => activations.pop(), "the page has pushed")).toBe(team);
+      }
+      await visit("a");
+      return { ...server, route, visit, save: (team: string) => saves[team]?.() };
+    }
+
+    it("can't push for the next team, and gets its own back", async () => {
+      const { visit, save, strayRuns } = await openRoutes();
+      await visit("b");
+      expect(await save("a")).toBe("params changed");
+
+      await visit("a");
+      expect([await save("a"), await save("b"), strayRuns()]).toEqual(["a", "params changed", []]);
+    });
+
+    it("doesn't send its waiting pushes after a reconnect on another route", async () => {
+      const { client, visit, save, strayRuns } = await openRoutes();
+      const { connection } = Object(client.channel("chat")).socket();
+      connection.stop();
+      const before = save("a");
+      await visit(undefined);
+
+      expect([await save("a"), await before]).toEqual(["params changed", "params changed"]);
+      await visit("a");
+      expect(strayRuns()).toEqual([]);
+    });
+
+    it("keeps its join if only a token has changed meanwhile", async () => {
+      const { route, visit, joins } = await openRoutes();
+      const count = joins.length;
+      await visit(undefined);
+      route.token = "second";
+
+      await visit("a");
+      expect(joins.length).toBe(count);
+    });
   });
 });
 

@@ -84,11 +84,9 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
 
-  // A page in `<KeepAlive>` stays joined, unless the next one needs the topic with other params.
-  if (component) {
-    onActivated(() => getBinding().lease?.reveal());
-    onDeactivated(() => getBinding().lease?.conceal());
-  }
+  // Inside `<Suspense>`, the mount comes long after the setup. This effect precedes each `onMounted`, also those of children.
+  watchPostEffect(() => getBinding().lease?.announce());
+  const getShownBinding = component ? followKeepAlive(component, getBinding) : getBinding;
 
   const channel: unknown = {
     topic: computed(() => current.value.topic),
@@ -97,7 +95,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
     error: computed(() => current.value.error),
     state: computed(() => current.value.state),
     hasEnded: computed(() => current.value.hasEnded),
-    ...actionsOf(getBinding),
+    ...actionsOf(getShownBinding),
     getBinding,
   };
   return channel as BoundChannel<TypesAt<App, Topic>>; // The server routes this topic to a channel with these types.
@@ -182,6 +180,33 @@ export function useConnectionStatus(client: Connectable): ComputedRef<Connection
 export function useConnectionError(client: Connectable): ComputedRef<ConnectError | undefined> {
   const connection = useBinding(() => bindConnection(client));
   return computed(() => connection.value.error);
+}
+
+/** A page in `<KeepAlive>` stays joined, unless the next one needs the topic with other params. Returns the binding for its calls. */
+function followKeepAlive(
+  component: ComponentInternalInstance,
+  getBinding: () => UntypedChannelBinding,
+): () => UntypedChannelBinding {
+  let isAway = false;
+  function reveal(): void {
+    isAway = false;
+    getBinding().lease?.reveal();
+  }
+
+  onActivated(reveal);
+  onDeactivated(() => {
+    getBinding().lease?.conceal();
+    // Vue marks the component after these hooks.
+    queueMicrotask(() => {
+      isAway = isDeactivated(component);
+    });
+  });
+
+  return () => {
+    // The application's `onActivated` can run first.
+    if (isAway && !isDeactivated(component)) reveal();
+    return getBinding();
+  };
 }
 
 function isDeactivated(component: ComponentInternalInstance | null | undefined): boolean {
