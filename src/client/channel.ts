@@ -110,9 +110,7 @@ export function createChannel(socket: Socket, topic: string, options?: AnyChanne
     handle: () => handle,
     /** For `documentProvider`, `setPresence` and `otherPresences`. */
     socket: () => socket,
-    /** `keepsParams`, for components: these params apply only if no other handle has joined the topic. */
-    join: (params?: GivenParams, keepsParams = false, resumes?: Resumes) =>
-      handle.join(params, keepsParams, resumes),
+    join: (params?: GivenParams, resumes?: Resumes) => handle.join(params, resumes),
     rejoin: (params?: GivenParams) => handle.rejoin(params),
     leave: () => handle.leave(),
     push: (event: string, payload?: unknown, given?: PushOptions) => handle.push(event, payload, given),

@@ -30,6 +30,8 @@ interface PollAnswer {
   readonly numbered?: boolean;
   /** The reason of a refused connection. */
   readonly refused?: string;
+  /** The close code of a session whose token is revoked. */
+  readonly code?: number;
 }
 
 /** One session of long polling, with the interface of a `WebSocket`. */
@@ -154,10 +156,13 @@ export class LongPoll implements SocketLike {
     const post = body && { method: "POST", body, keepalive };
     const response = await fetch(url, { headers: this.#headers, signal, ...post });
     // The error page of a proxy is not JSON.
-    const answer = await response.json().catch((cause) => {
+    const json = await response.json().catch((cause) => {
       throw response.ok ? cause : new Error(`status ${response.status}`);
     });
-    return answer as PollAnswer; // The protocol has no other answers.
+
+    const answer = json as PollAnswer; // The protocol has no other answers.
+    if (answer.code) this.#fail("", answer.code);
+    return answer;
   }
 
   #fail(cause: unknown, code?: number): void {

@@ -94,6 +94,19 @@ beforeEach(() => {
   return () => vi.restoreAllMocks();
 });
 
+describe.each(transports)("over %s, a revocation", (_way, options) => {
+  it.each(["is idle", "keeps pushing"])("clears a page that %s, and gets no new token", async (activity) => {
+    const { endpoint, session, lobby } = await open("ada admin", options);
+    const pushing = setInterval(() => activity === "is idle" || lobby.push("act").catch(() => {}), 1);
+    onTestFinished(() => clearInterval(pushing));
+
+    session.token = new Promise(() => {});
+    endpoint.revoke({ user: "ada", issuedBefore: new Date() });
+    await until(() => lobby.status === "errored", "the connection is closed");
+    expect([lobby.state, lobby.reply]).toEqual([undefined, undefined]);
+  });
+});
+
 describe.each(transports)("over %s, other claims", (_way, options) => {
   it("apply to the pushes and joins that follow renewToken()", async () => {
     const { client, session, lobby, acts } = await open("ada admin", options);

@@ -108,7 +108,7 @@ class Replay {
       this.#end();
     } else if (this.#channel.status === "closed" && lease.channel.status !== "closed") {
       // It shares the join, and continues at its position. A refusal is the `error` of the lease's channel, too.
-      this.#channel.join(undefined, true, () => true).catch(() => {});
+      this.#channel.join(undefined, () => true).catch(() => {});
     }
   }
 

@@ -15,8 +15,8 @@ export interface UntypedChannel {
   readonly state: unknown;
   readonly hasEnded: boolean;
   readonly pendingCount: number;
-  /** `keepsParams`: these params apply only if no other channel has joined the topic. */
-  join(params: (() => Params) | undefined, keepsParams: boolean, resumes?: Resumes): Promise<unknown>;
+  /** These params apply only if no other channel has joined the topic. */
+  join(params: (() => Params) | undefined, resumes: Resumes): Promise<unknown>;
   /** Without params, it uses those of the previous join. */
   rejoin(params?: () => Params): Promise<unknown>;
   leave(): void;

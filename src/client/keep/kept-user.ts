@@ -249,7 +249,7 @@ export class KeptUser {
       const handle = new Handle(socket, topic, { keep: { ...this.#storage.keep, check() {} } });
       this.#senders.add(handle);
       // A refusal fails the actions, which the topic's next page reports.
-      handle.join(undefined, true).catch(() => {});
+      handle.join(undefined).catch(() => {});
     }
   }
 }

@@ -41,7 +41,9 @@ const UNAVAILABLE = reply({ status: 500 }, 503);
  * joining their channels again. After a 500 all clients reconnect and join. They need a new connection, or the load balancer could not
  * send them to another node.
  */
-const RECONNECT = reply({ status: 500 }, 200, { connection: "close" });
+function reconnect(code?: number): HttpAnswer {
+  return reply({ status: 500, code }, 200, { connection: "close" });
+}
 
 /** The long-poll transport of a mount. As in Phoenix, the HTTP status is usually 200 and the body has the real status. */
 export class LongPoll {
@@ -85,12 +87,12 @@ export class LongPoll {
     if (token === undefined) return this.#connect(request);
 
     const answer = await this.#parts.router.poll(token, request.gone, this.#forwardTimeoutMs);
-    const { status, messages = [], number } = answer;
+    const { status, messages = [], number, code } = answer;
 
-    if (status === ENDED.status) return RECONNECT;
+    if (status === ENDED.status) return reconnect(code);
     if (status === NO_SESSION.status) {
       // A client that has received nothing has not joined a channel, so it can continue in a new session.
-      return token.received === undefined ? this.#connect(request) : RECONNECT;
+      return token.received === undefined ? this.#connect(request) : reconnect();
     }
     return reply({ status, token: this.#tokens.next(token, number), messages });
   }
@@ -154,10 +156,10 @@ export class LongPoll {
     const { messages, fault } = posted;
 
     // The messages before a faulty one are handled.
-    const { status } = await this.#parts.router.post(token, messages, this.#forwardTimeoutMs);
+    const { status, code } = await this.#parts.router.post(token, messages, this.#forwardTimeoutMs);
     if (status === NO_SESSION.status) return POSTED_TO_NO_SESSION;
     if (status === HANDLED.status && fault !== undefined) return BAD_REQUEST;
-    return reply({ status });
+    return reply({ status, code });
   }
 
   /** A method of its own, so that the body is freed while its messages wait. */

@@ -6,7 +6,7 @@ import { settlesWithin } from "../../shared/settles-within.js";
 import { openSession } from "../../sockets/connect.js";
 import type { AcceptedConnect } from "../../sockets/connect-decision.js";
 import type { Mount } from "../../sockets/mount.js";
-import { ENDED, HANDLED, NO_MESSAGES, type PollAnswer, TOO_LATE } from "./poll-answer.js";
+import { ENDED, HANDLED, NO_MESSAGES, type PollAnswer, REVOKED, TOO_LATE } from "./poll-answer.js";
 import { messageOf } from "./post-body.js";
 import { SentAnswers } from "./sent-answers.js";
 
@@ -50,6 +50,7 @@ export class PollSession implements Sink {
   #polledAtMs: number;
   /** The highest line number that has been handled. */
   #postedNumber = 0;
+  #lastAnswer = ENDED;
 
   constructor(
     mount: Mount,
@@ -73,6 +74,7 @@ export class PollSession implements Sink {
    * with two polls would otherwise repeat them in a fast loop.
    */
   async poll(received: number | undefined, clientGone: AbortSignal): Promise<PollAnswer> {
+    if (this.ended) return this.#lastAnswer;
     if (clientGone.aborted) return NO_MESSAGES;
     this.#polledAtMs = this.#mount.clock.monotonic();
 
@@ -82,7 +84,7 @@ export class PollSession implements Sink {
     this.#releasePoll();
     // Moves messages from the writer to this queue, and may end the session.
     this.#session.onDrain();
-    if (this.ended) return ENDED;
+    if (this.ended) return this.#lastAnswer;
 
     return this.#queue.length > 0 ? this.#nextAnswer() : this.#waitForMessages(clientGone);
   }
@@ -103,7 +105,7 @@ export class PollSession implements Sink {
       if (!isAnswered) return TOO_LATE;
     }
 
-    return this.ended ? ENDED : HANDLED;
+    return this.ended ? this.#lastAnswer : HANDLED;
   }
 
   /** Removes the number of a line. Undefined if that number has been handled. */
@@ -120,7 +122,10 @@ export class PollSession implements Sink {
     if (this.#answerPoll !== undefined) return;
 
     const unpolledMs = this.#mount.clock.monotonic() - this.#polledAtMs;
-    if (unpolledMs > ABANDONED_AFTER_WINDOWS * this.#windowMs) this.end("client", "no more polls");
+    if (unpolledMs <= ABANDONED_AFTER_WINDOWS * this.#windowMs) return;
+
+    if (this.ended) this.#onEnd();
+    else this.end("client", "no more polls");
   }
 
   get queuedBytes(): number {
@@ -139,8 +144,8 @@ export class PollSession implements Sink {
     return this.#enqueue(frames);
   }
 
-  /** Long poll has no close codes. */
-  close(): void {
+  close(code: number): void {
+    if (code === REVOKED.code) this.#lastAnswer = REVOKED;
     this.terminate();
   }
 
@@ -155,8 +160,9 @@ export class PollSession implements Sink {
 
     this.#queue = [];
     this.#sent.clear();
-    this.#releasePoll()?.(ENDED);
-    this.#onEnd();
+    this.#releasePoll()?.(this.#lastAnswer);
+    // A client that is between two polls must learn of a revocation, too.
+    if (this.#lastAnswer !== REVOKED) this.#onEnd();
 
     // Asynchronous, because the session may have called this.
     queueMicrotask(() => this.#session.onClose(undefined, reason, by));
