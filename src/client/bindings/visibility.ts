@@ -14,8 +14,17 @@ export class Visibility {
   /** Whose page it was when it left the screen. */
   lastOwner: Owner | undefined;
 
-  constructor(isConcealed: boolean) {
-    this.isConcealed = isConcealed;
+  /** As in React, which reveals a component in the turn of its mount, and subscribes in a later one. */
+  readonly subscribesLater: boolean;
+
+  constructor(subscribesLater: boolean) {
+    this.subscribesLater = subscribesLater;
+    this.isConcealed = subscribesLater;
+  }
+
+  /** In `<KeepAlive>`, its params are still read, and a getter may return those of the next route. */
+  get isKeptAlive(): boolean {
+    return this.isConcealed && !this.subscribesLater;
   }
 
   reveal(): void {

@@ -78,14 +78,14 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   const createBinding = bindingsByTopic(client, () => toValue(params), options, untrack);
   const bindingOf = memoizeLast((name: string | null | undefined) => {
     const binding = createBinding(name);
-    if (isDeactivated(component)) binding.lease?.conceal();
+    if (isDeactivated(component)) binding.lease?.sharing.conceal();
     return binding;
   });
   const getBinding = () => bindingOf(toValue(topic));
   const current = useBinding(getBinding);
 
   // Inside `<Suspense>`, the mount comes long after the setup. This effect precedes each `onMounted`, also those of children.
-  watchPostEffect(() => getBinding().lease?.announce());
+  watchPostEffect(() => getBinding().lease?.sharing.announce());
   const getShownBinding = component ? followKeepAlive(component, getBinding) : getBinding;
 
   const channel: unknown = {
@@ -190,12 +190,12 @@ function followKeepAlive(
   let isAway = false;
   function reveal(): void {
     isAway = false;
-    getBinding().lease?.reveal();
+    getBinding().lease?.sharing.reveal();
   }
 
   onActivated(reveal);
   onDeactivated(() => {
-    getBinding().lease?.conceal();
+    getBinding().lease?.sharing.conceal();
     // Vue marks the component after these hooks.
     queueMicrotask(() => {
       isAway = isDeactivated(component);
