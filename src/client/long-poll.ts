@@ -6,7 +6,7 @@ import {
 } from "../channels/protocol/extensions.js";
 import { toBytes, toCharacters } from "./text.js";
 import { after } from "./timer.js";
-import type { SocketLike } from "./transport.js";
+import { revokedCode, type SocketLike } from "./transport.js";
 
 /** Maximum messages in a request. Servers limit their number. */
 const linesMax = 20;
@@ -161,7 +161,7 @@ export class LongPoll implements SocketLike {
     });
 
     const answer = json as PollAnswer; // The protocol has no other answers.
-    if (answer.code) this.#fail("", answer.code);
+    if (answer.code === revokedCode) this.#fail("", revokedCode);
     return answer;
   }
 

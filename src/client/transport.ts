@@ -16,6 +16,9 @@ export interface SocketLike {
 
 export type Transport = new (url: string, protocols?: string[]) => SocketLike;
 
+/** The close code for a revoked token. */
+export const revokedCode = 4003;
+
 /** A heartbeat whose reply nobody waits for. Every server answers it. */
 export const heartbeat = '[null,"","phoenix","heartbeat",{}]';
 

@@ -2,6 +2,7 @@ import { createElement, StrictMode } from "react";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { z } from "zod";
+import { bindChannel } from "../../src/bindings.js";
 import { type ConnectOptions, connect, presenceList } from "../../src/client.js";
 import { channel, error, presence, socket, type TokenVerifier } from "../../src/index.js";
 import { useChannel, useEventList, usePresence } from "../../src/react.js";
@@ -105,6 +106,17 @@ describe.each(transports)("over %s, a revocation", (_way, options) => {
     await until(() => lobby.status === "errored", "the connection is closed");
     expect([lobby.state, lobby.reply]).toEqual([undefined, undefined]);
   });
+});
+
+it("a binding whose subscription has ended can't push for the next user", async () => {
+  const { client, session, acts } = await open("ada admin");
+  const lobby = bindChannel(client, "room:lobby");
+  lobby.subscribe(() => {})();
+
+  session.token = "bob admin";
+  void client.renewToken();
+  await expect(lobby.push("act")).rejects.toThrow("another user has signed in");
+  expect(await acts()).toEqual([]);
 });
 
 describe.each(transports)("over %s, other claims", (_way, options) => {

@@ -19,7 +19,7 @@ import { WebSocket } from "ws";
 import { z } from "zod";
 import { bindChannel } from "../../src/bindings.js";
 import { connect, otherPresences } from "../../src/client.js";
-import { channel, socket } from "../../src/index.js";
+import { channel, error, socket } from "../../src/index.js";
 import * as hooks from "../../src/react.js";
 import * as composables from "../../src/vue.js";
 import { openReactPage } from "../support/browser/react-page.js";
@@ -42,6 +42,7 @@ async function openServer() {
       .join(
         z.object({ team: z.string().optional(), name: z.string().optional() }),
         (ch, { team = "none" }) => {
+          if (team === "locked") return error({ reason: "locked" });
           teams.set(ch, team);
           joins.push(team);
           return { team };
@@ -283,6 +284,25 @@ describe("React", () => {
     await shows("second:b changed");
     await client.renewToken();
     await shows("second:c changed");
+  });
+
+  it.each(["a header", "a plain channel"])("%s joins again after a page that was refused", async (what) => {
+    const { client, render, shows, page } = await openPages();
+    const plain = client.channel("chat");
+    const header = what === "a header" && page("header");
+    const ofHeader = (team?: string) => (header ? `header:${team} ` : "");
+
+    render([header, page("a", { team: "a" })]);
+    await shows(`${ofHeader("a")}a:a `);
+    if (!header) await plain.join();
+
+    render([header, page("locked", { team: "locked" })]);
+    await until(() => !Object(plain).socket().findTopic("chat"), "the page is refused");
+    await shows(`${ofHeader()}locked:undefined `);
+
+    render([header, page("b", { team: "b" })]);
+    await shows(`${ofHeader("b")}b:b `);
+    expect(plain.status).toBe(header ? "closed" : "joined");
   });
 
   it("a form without params adds its override to those of the page", async () => {
@@ -643,6 +663,17 @@ describe("Vue", () => {
       expect([await save("a"), await before]).toEqual(["params changed", "params changed"]);
       await visit("a");
       expect(strayRuns()).toEqual([]);
+    });
+
+    it("sends its waiting pushes with a new token once it's back", async () => {
+      const { client, route, visit, save } = await openRoutes();
+      Object(client.channel("chat")).socket().connection.stop();
+      const waiting = save("a");
+
+      for (route.team of [undefined, "a"]) await vue.nextTick();
+      route.token = "second";
+      expect(await waiting).toBe("a");
+      await visit("b");
     });
 
     it("keeps its join if only a token has changed meanwhile", async () => {

@@ -523,6 +523,24 @@ describe("a sign-out that an entrance cannot apply takes effect where it can, an
   });
 });
 
+it("a long-poll client learns of a revocation between two polls, and its place is free at once", async () => {
+  const sockets = {
+    "/socket": { socket: socket({ auth: { verifier: jsonVerifier } }), longpoll: { sessionsMax: 1 } },
+  };
+  const { endpoint, port, entrances } = await start({ sockets });
+  const path = "/socket/longpoll?vsn=2.0.0";
+  const { token = "" } = await askPoll(port, path, { headers: { "x-phoenix-authtoken": tokenOf() } });
+
+  endpoint.revoke({ user: "ada" });
+  await until(() => endpoint.stats().connections === 0, "the session has ended");
+
+  expect(await askPoll(port, `${path}&token=${encodeURIComponent(token)}`)).toMatchObject({
+    status: 500,
+    code: 4003,
+  });
+  expect(await entrances.longPoll(tokenOf({ sub: "omar" }))).toBe(200);
+});
+
 it("a token whose user only another socket knows is refused before any sign-out", async () => {
   const node = await start({ namesUser: true });
   const token = jsonToken({ name: "ada", iat: nowS() - 5 });

@@ -1,7 +1,8 @@
 import { keyOf, noParams } from "../join-params.js";
+import type { Push } from "../push.js";
 import type { Topic } from "../topic.js";
 import type { ChannelLease } from "./channel-lease.js";
-import { read, type Verdict } from "./compare-params.js";
+import { covers, read, type Verdict } from "./compare-params.js";
 
 /** Passes a topic's join from one component to the next as they come and go, and carries out what their claims decide. */
 export class JoinSharing {
@@ -10,6 +11,8 @@ export class JoinSharing {
   readonly #unasked: Set<ChannelLease>;
   /** The key of the join's params when the component left the screen. */
   #keyWhenConcealed: string | undefined;
+  /** The pushes that must not follow the params while the component is in `<KeepAlive>`. */
+  #guarded: Push[] = [];
 
   constructor(lease: ChannelLease, unasked: Set<ChannelLease>) {
     this.#lease = lease;
@@ -37,6 +40,11 @@ export class JoinSharing {
       return;
     }
 
+    // A join with other params may be on its way.
+    const { params } = lease.topic ?? {};
+    const isUnchanged = params?.latestKey === this.#keyWhenConcealed && !params?.mayChange;
+    for (const push of this.#guarded.splice(0)) if (isUnchanged) push.needsSameParams = false;
+
     // Meanwhile, a reconnect may have read the params of another route.
     const hasOtherKey = lease.claim.joinedKey !== this.#keyWhenConcealed;
     if (isKeptAlive && lease.state === "active" && hasOtherKey) this.arrive(false);
@@ -53,11 +61,21 @@ export class JoinSharing {
     visibility.conceal(user);
     this.#keyWhenConcealed = claim.joinedKey;
 
-    if (visibility.isKeptAlive && claim.isOwner)
-      for (const push of this.#lease.pendingPushes) push.needsSameParams = true;
+    if (claim.isOwner) this.guard(this.#lease.pendingPushes);
 
     this.setComing(false);
     this.handOverSoon();
+  }
+
+  /** In `<KeepAlive>`, these pushes end if a reconnect reads other params. */
+  guard(pushes: readonly Push[]): void {
+    if (!this.#lease.visibility.isKeptAlive) return;
+
+    const pending = new Set(this.#lease.pendingPushes);
+    this.#guarded = [...this.#guarded, ...pushes.filter((push) => !push.needsSameParams)].filter((push) =>
+      pending.has(push),
+    );
+    for (const push of this.#guarded) push.needsSameParams = true;
   }
 
   setComing(isComing: boolean): void {
@@ -144,6 +162,26 @@ export class JoinSharing {
     }
     topic.params.use({ make, key: keyOf(make()) });
     topic.join();
+
+    // `keep` decides itself what a page shows during a join.
+    if (verdict === "replace" && !topic.keeper) {
+      topic.clear();
+      topic.announceClear();
+    }
+  }
+
+  /** The component has begun a new join. What was refused along with another page's params can come along. */
+  admitRefused(): void {
+    const { topic, channel, othersAndLists, claim } = this.#lease;
+    const refused = channel.socket?.().refusedIn(channel.topic) ?? [];
+    if (topic === undefined || refused.length === 0 || !claim.hasParams) return;
+
+    const joined = JSON.parse(topic.params.source.key);
+    for (const subscriber of refused) {
+      const other = othersAndLists.find(({ handle }) => handle === subscriber);
+      const wanted = other && read(other.claim.current);
+      if (wanted ? covers(joined, wanted) : !subscriber.hasParams) subscriber.resubscribe();
+    }
   }
 
   /** Makes the components that aren't on the screen leave, so that they don't end up with other params. */

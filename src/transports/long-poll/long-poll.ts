@@ -133,8 +133,8 @@ export class LongPoll {
     if (!isServing() || clientGone.aborted) return undefined;
 
     const id = router.createId();
-    const session = new PollSession(this.mount, accepted, { windowMs, binary }, () =>
-      router.sessions.delete(id),
+    const session = new PollSession(this.mount, accepted, { windowMs, binary }, (lastAnswer) =>
+      router.sessionEnded(id, lastAnswer),
     );
     // The new session may have exceeded a limit.
     if (session.ended) return undefined;

@@ -21,6 +21,7 @@ import {
   NO_MESSAGES,
   NO_SESSION,
   type PollAnswer,
+  REVOKED,
   TOO_LARGE,
   TOO_LATE,
 } from "./poll-answer.js";
@@ -29,6 +30,9 @@ import type { SessionPlace, SessionToken } from "./session-tokens.js";
 
 /** Time between two checks for abandoned sessions. */
 const SWEEP_MS = 1_000;
+
+/** How long a client that was between two requests can learn that its token is revoked. */
+const REVOKED_KEPT_MS = 15_000;
 
 /** How many messages of one request are forwarded at the same time. */
 const POSTS_MAX = 8;
@@ -56,6 +60,8 @@ export class PollRouter implements Subscriber {
   readonly sessions = new Map<string, PollSession>();
 
   readonly #node: PollNode;
+  /** The ids of the sessions that a revocation has ended, with the time of that. */
+  readonly #revoked = new Map<string, number>();
   readonly #forwarded = new Map<string, ForwardedRequest>();
   /** Polls of other nodes that wait here for messages. */
   readonly #servedPolls = new Map<string, AbortController>();
@@ -89,11 +95,21 @@ export class PollRouter implements Subscriber {
     return randomText(this.#node.random, 18, "base64url");
   }
 
+  sessionEnded(id: string, lastAnswer: PollAnswer): void {
+    const wasOpen = this.sessions.delete(id);
+    if (wasOpen && lastAnswer === REVOKED) this.#revoked.set(id, this.#node.clock.monotonic());
+  }
+
+  #answerWithout(session: string): PollAnswer {
+    return this.#revoked.has(session) ? REVOKED : NO_SESSION;
+  }
+
   /** Passes on a poll. Never rejects. */
   poll(token: SessionToken, clientGone: AbortSignal, timeoutMs: number): Promise<PollAnswer> {
     const { received } = token;
     const local = this.sessions.get(token.session);
     if (local !== undefined) return local.poll(received, clientGone);
+    if (this.#revoked.has(token.session)) return Promise.resolve(REVOKED);
 
     const payload = { ...this.#address(token), received };
     return this.#forward(token.node, { event: "poll", payload }, timeoutMs, clientGone);
@@ -105,6 +121,8 @@ export class PollRouter implements Subscriber {
     messages: readonly (string | Uint8Array)[],
     timeoutMs: number,
   ): Promise<PollAnswer> {
+    if (this.#revoked.has(place.session)) return REVOKED;
+
     const local = this.sessions.get(place.session);
     if (local !== undefined) return local.post(messages);
 
@@ -148,6 +166,8 @@ export class PollRouter implements Subscriber {
       // After a pause of the event loop, recent polls are not handled yet.
       if (wasPaused) return;
       for (const session of this.sessions.values()) session.endIfAbandoned();
+      for (const [id, atMs] of this.#revoked)
+        if (clock.monotonic() - atMs > REVOKED_KEPT_MS) this.#revoked.delete(id);
     });
   }
 
@@ -220,14 +240,17 @@ export class PollRouter implements Subscriber {
 
   async #servePost(request: NodePayloads["post"]): Promise<void> {
     const session = this.sessions.get(request.session);
-    const answer = session === undefined ? NO_SESSION : await session.post([decodePosted(request)]);
+    const answer =
+      session === undefined
+        ? this.#answerWithout(request.session)
+        : await session.post([decodePosted(request)]);
     this.#answer(request, answer);
   }
 
   async #servePoll(request: NodePayloads["poll"]): Promise<void> {
     const session = this.sessions.get(request.session);
     if (session === undefined) {
-      this.#answer(request, NO_SESSION);
+      this.#answer(request, this.#answerWithout(request.session));
       return;
     }
 

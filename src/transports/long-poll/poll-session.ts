@@ -40,7 +40,7 @@ export class PollSession implements Sink {
 
   readonly #mount: Mount;
   readonly #windowMs: number;
-  readonly #onEnd: () => void;
+  readonly #onEnd: (lastAnswer: PollAnswer) => void;
   readonly #session: Session;
   readonly #sent = new SentAnswers();
   #queue: readonly Frame[] = [];
@@ -56,7 +56,7 @@ export class PollSession implements Sink {
     mount: Mount,
     accepted: AcceptedConnect,
     { windowMs, binary }: PollSettings,
-    onEnd: () => void,
+    onEnd: (lastAnswer: PollAnswer) => void,
   ) {
     this.dropsBinary = !binary;
     this.#mount = mount;
@@ -74,7 +74,6 @@ export class PollSession implements Sink {
    * with two polls would otherwise repeat them in a fast loop.
    */
   async poll(received: number | undefined, clientGone: AbortSignal): Promise<PollAnswer> {
-    if (this.ended) return this.#lastAnswer;
     if (clientGone.aborted) return NO_MESSAGES;
     this.#polledAtMs = this.#mount.clock.monotonic();
 
@@ -122,10 +121,7 @@ export class PollSession implements Sink {
     if (this.#answerPoll !== undefined) return;
 
     const unpolledMs = this.#mount.clock.monotonic() - this.#polledAtMs;
-    if (unpolledMs <= ABANDONED_AFTER_WINDOWS * this.#windowMs) return;
-
-    if (this.ended) this.#onEnd();
-    else this.end("client", "no more polls");
+    if (unpolledMs > ABANDONED_AFTER_WINDOWS * this.#windowMs) this.end("client", "no more polls");
   }
 
   get queuedBytes(): number {
@@ -161,8 +157,7 @@ export class PollSession implements Sink {
     this.#queue = [];
     this.#sent.clear();
     this.#releasePoll()?.(this.#lastAnswer);
-    // A client that is between two polls must learn of a revocation, too.
-    if (this.#lastAnswer !== REVOKED) this.#onEnd();
+    this.#onEnd(this.#lastAnswer);
 
     // Asynchronous, because the session may have called this.
     queueMicrotask(() => this.#session.onClose(undefined, reason, by));
