@@ -614,6 +614,8 @@ describe("Vue", () => {
       const route = vue.reactive({ team: "a" as string | undefined, token: "first" });
       const saves: Record<string, () => Promise<unknown>> = {};
       const activations: Promise<unknown>[] = [];
+      const heard: string[] = [];
+      const inHeader: number[] = [];
 
       const Inner = vue.defineComponent(() => {
         const own = route.team ?? "";
@@ -624,12 +626,15 @@ describe("Vue", () => {
         const save = () => outcomeOf(chat.push("save", { team: own }));
         saves[own] = save;
         vue.onActivated(() => activations.push(save()));
+        composables.useEvent(chat, "said", ({ n }) => heard.push(`${n} as ${chat.reply.value?.team}`));
         return nothing;
       });
       const Page = vue.defineComponent(() => () => vue.h(Inner));
       const About = vue.defineComponent(() => nothing);
       const Header = vue.defineComponent(() => {
-        composables.useChannel(server.client, "chat");
+        composables.useEvent(composables.useChannel(server.client, "chat"), "said", ({ n }) =>
+          inHeader.push(n),
+        );
         return nothing;
       });
       const page = () => (route.team ? vue.h(Page, { key: route.team }) : vue.h(About));
@@ -641,7 +646,7 @@ describe("Vue", () => {
         if (team) expect(await until(() => activations.pop(), "the page has pushed")).toBe(team);
       }
       await visit("a");
-      return { ...server, route, visit, save: (team: string) => saves[team]?.() };
+      return { ...server, route, visit, heard, inHeader, save: (team: string) => saves[team]?.() };
     }
 
     it("can't push for the next team, and gets its own back", async () => {
@@ -663,6 +668,25 @@ describe("Vue", () => {
       expect([await save("a"), await before]).toEqual(["params changed", "params changed"]);
       await visit("a");
       expect(strayRuns()).toEqual([]);
+    });
+
+    it("hears nothing of another route after a reconnect, and then gets what it has missed", async () => {
+      const { client, endpoint, joins, visit, heard, inHeader } = await openRoutes();
+      await endpoint.broadcast("chat", "said", { n: 1 });
+      await until(() => heard.length === 1, "the first event");
+
+      await visit(undefined);
+      const count = joins.length;
+      Object(client.channel("chat")).socket().reconnect();
+      await until(
+        () => joins.length > count && client.channel("chat").reply?.team === "none",
+        "the header has joined again",
+      );
+      await endpoint.broadcast("chat", "said", { n: 2 });
+      await until(() => inHeader.includes(2), "the header has the second event");
+
+      await visit("a");
+      await expect.poll(() => heard).toEqual(["1 as a", "2 as a"]);
     });
 
     it("sends its waiting pushes with a new token once it's back", async () => {

@@ -17,6 +17,7 @@ export class JoinSharing {
   constructor(lease: ChannelLease, unasked: Set<ChannelLease>) {
     this.#lease = lease;
     this.#unasked = unasked;
+    lease.channel.onStatus(() => this.#leaveBeforeDrift());
   }
 
   /** The component is being mounted in this turn. */
@@ -64,7 +65,20 @@ export class JoinSharing {
     if (claim.isOwner) this.guard(this.#lease.pendingPushes);
 
     this.setComing(false);
+    this.#leaveBeforeDrift();
     this.handOverSoon();
+  }
+
+  /** The next join of a page in `<KeepAlive>` would have the params of another route. So it leaves, and continues when it's back. */
+  #leaveBeforeDrift(): void {
+    const lease = this.#lease;
+    const { visibility, channel, claim } = lease;
+    if (!visibility.isKeptAlive || channel.status !== "errored" || !claim.isOwner) return;
+    if (keyOf(read(claim.current) ?? {}) === this.#keyWhenConcealed) return;
+
+    this.#dismissAbsent();
+    claim.rememberJoin();
+    lease.leave();
   }
 
   /** In `<KeepAlive>`, these pushes end if a reconnect reads other params. */
@@ -86,11 +100,12 @@ export class JoinSharing {
 
   /** Whether a push from `<KeepAlive>` would run with other params than the page had on the screen. */
   get hasDrifted(): boolean {
-    const { visibility, claim } = this.#lease;
+    const { visibility, claim, topic } = this.#lease;
     const key = this.#keyWhenConcealed;
+    if (!visibility.isKeptAlive || key === undefined) return false;
 
-    if (!visibility.isKeptAlive || key === undefined || key === claim.joinedKey) return false;
-    return key !== keyOf(claim.ofJoin()());
+    const keepsKey = key === claim.joinedKey && (topic?.isJoined || !claim.isOwner);
+    return !keepsKey && key !== keyOf(claim.ofJoin()());
   }
 
   /** A child without params comes before its parent, and would get the topic as the previous page has left it. So the parent joins first. */
