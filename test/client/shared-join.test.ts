@@ -305,6 +305,22 @@ describe("React", () => {
     expect(plain.status).toBe(header ? "closed" : "joined");
   });
 
+  it("a form that a refusal brings up, and that is refused too, stays", async () => {
+    const { client, render, shows, page } = await openPages();
+    let mounts = 0;
+    function Form() {
+      useEffect(() => void mounts++, []);
+      return `${hooks.useChannel(client, "chat", { team: "locked" }).error?.reason}`;
+    }
+    const Locked = () => hooks.useChannel(client, "chat", { team: "locked" }).error && createElement(Form);
+
+    render(createElement(Locked));
+    await shows("locked");
+    render([page("b", { team: "b" })]);
+    await shows("b:b ");
+    expect(mounts).toBe(1);
+  });
+
   it("a form without params adds its override to those of the page", async () => {
     const { render, shows, page, save, rejoins } = await openPages();
     render([page("a", { team: "a" }), page("form")]);
@@ -710,6 +726,25 @@ describe("Vue", () => {
       expect(joins.length).toBe(count);
     });
   });
+});
+
+it("of the bindings that were refused, only the subscribed one follows the next page, with a new list", async () => {
+  const { client, endpoint } = await openServer();
+  const [header, child] = [bindChannel(client, "chat"), bindChannel(client, "chat")];
+  const page = bindChannel(client, "chat", { team: "a" });
+  const list = header.eventList("said");
+  const stops = [page.subscribe(() => {}), child.subscribe(() => {})];
+  list.subscribe(() => {});
+  await page.push("save", { team: "a" });
+  await endpoint.broadcast("chat", "said", { n: 1 });
+  await until(() => list.get().length === 1, "the first event");
+
+  await expect(page.rejoin({ team: "locked" })).rejects.toThrow("locked");
+  for (const stop of stops) stop();
+  bindChannel(client, "chat", { team: "b" }).subscribe(() => {});
+  await until(() => header.get().reply?.team === "b", "the header has joined again");
+
+  expect([list.get(), await outcomeOf(child.push("save", { team: "a" }))]).toEqual([[], "join chat first"]);
 });
 
 it("a binding that follows another one joins with its own params", async () => {

@@ -17,7 +17,10 @@ export class JoinSharing {
   constructor(lease: ChannelLease, unasked: Set<ChannelLease>) {
     this.#lease = lease;
     this.#unasked = unasked;
-    lease.channel.onStatus(() => this.#leaveBeforeDrift());
+    lease.channel.onStatus(() => {
+      this.#leaveBeforeDrift();
+      this.#admitRefused();
+    });
   }
 
   /** The component is being mounted in this turn. */
@@ -175,27 +178,34 @@ export class JoinSharing {
       this.#dismissAbsent();
       topic.expectOtherParams();
     }
-    topic.params.use({ make, key: keyOf(make()) });
-    topic.join();
 
     // `keep` decides itself what a page shows during a join.
-    if (verdict === "replace" && !topic.keeper) {
-      topic.clear();
-      topic.announceClear();
-    }
+    const clears = verdict === "replace" && !topic.keeper;
+    if (clears) topic.clear();
+    topic.params.use({ make, key: keyOf(make()) });
+    topic.join();
+    if (clears) topic.announceClear();
   }
 
-  /** The component has begun a new join. What was refused along with another page's params can come along. */
-  admitRefused(): void {
-    const { topic, channel, othersAndLists, claim } = this.#lease;
-    const refused = channel.socket?.().refusedIn(channel.topic) ?? [];
-    if (topic === undefined || refused.length === 0 || !claim.hasParams) return;
+  /** Once this component's params are accepted, what was refused along with another page's joins again. */
+  #admitRefused(): void {
+    const { channel, claim } = this.#lease;
+    if (channel.status !== "joined" || !claim.isOwner) return;
 
-    const joined = JSON.parse(topic.params.source.key);
-    for (const subscriber of refused) {
-      const other = othersAndLists.find(({ handle }) => handle === subscriber);
-      const wanted = other && read(other.claim.current);
-      if (wanted ? covers(joined, wanted) : !subscriber.hasParams) subscriber.resubscribe();
+    const refused = channel.socket?.().refusedIn(channel.topic) ?? [];
+    const key = claim.joinedKey ?? noParams;
+    if (refused.length === 0 || key === noParams) return;
+
+    for (const subscriber of refused)
+      if (!subscriber.lease && !subscriber.hasParams) subscriber.resubscribe();
+
+    for (const other of this.#lease.othersAndLists) {
+      const wasRefused = other.handle !== undefined && refused.includes(other.handle);
+      const wanted = wasRefused && other.isPresent ? read(other.claim.current) : undefined;
+      if (wanted === undefined || !covers(JSON.parse(key), wanted)) continue;
+
+      other.isMoving = true;
+      other.join();
     }
   }
 
