@@ -686,24 +686,28 @@ describe("Vue", () => {
       expect(strayRuns()).toEqual([]);
     });
 
-    it("hears nothing of another route after a reconnect, and then gets what it has missed", async () => {
-      const { client, endpoint, joins, visit, heard, inHeader } = await openRoutes();
-      await endpoint.broadcast("chat", "said", { n: 1 });
-      await until(() => heard.length === 1, "the first event");
+    it.each(["online", "offline"])(
+      "is left %s, hears nothing of the other route, and then gets what it has missed",
+      async (network) => {
+        const { client, endpoint, joins, visit, heard, inHeader } = await openRoutes();
+        await endpoint.broadcast("chat", "said", { n: 1 });
+        await until(() => heard.length === 1, "the first event");
 
-      await visit(undefined);
-      const count = joins.length;
-      Object(client.channel("chat")).socket().reconnect();
-      await until(
-        () => joins.length > count && client.channel("chat").reply?.team === "none",
-        "the header has joined again",
-      );
-      await endpoint.broadcast("chat", "said", { n: 2 });
-      await until(() => inHeader.includes(2), "the header has the second event");
+        if (network === "offline") Object(client.channel("chat")).socket().connection.stop();
+        await visit(undefined);
+        const count = joins.length;
+        Object(client.channel("chat")).socket().reconnect();
+        await until(
+          () => joins.length > count && client.channel("chat").reply?.team === "none",
+          "the header has joined again",
+        );
+        await endpoint.broadcast("chat", "said", { n: 2 });
+        await until(() => inHeader.includes(2), "the header has the second event");
 
-      await visit("a");
-      await expect.poll(() => heard).toEqual(["1 as a", "2 as a"]);
-    });
+        await visit("a");
+        await expect.poll(() => heard).toEqual(["1 as a", "2 as a"]);
+      },
+    );
 
     it("sends its waiting pushes with a new token once it's back", async () => {
       const { client, route, visit, save } = await openRoutes();

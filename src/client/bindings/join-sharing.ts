@@ -2,7 +2,7 @@ import { keyOf, noParams } from "../join-params.js";
 import type { Push } from "../push.js";
 import type { Topic } from "../topic.js";
 import type { ChannelLease } from "./channel-lease.js";
-import { covers, read, type Verdict } from "./compare-params.js";
+import { covers, isEqual, read, type Verdict } from "./compare-params.js";
 
 /** Passes a topic's join from one component to the next as they come and go, and carries out what their claims decide. */
 export class JoinSharing {
@@ -17,10 +17,7 @@ export class JoinSharing {
   constructor(lease: ChannelLease, unasked: Set<ChannelLease>) {
     this.#lease = lease;
     this.#unasked = unasked;
-    lease.channel.onStatus(() => {
-      this.#leaveBeforeDrift();
-      this.#admitRefused();
-    });
+    lease.channel.onStatus(() => this.#admitRefused());
   }
 
   /** The component is being mounted in this turn. */
@@ -58,6 +55,9 @@ export class JoinSharing {
       const release = own.hold();
       release();
     }
+
+    const { ownerLease } = lease.claim;
+    if (ownerLease) ownerLease.sharing.#admitRefused();
   }
 
   conceal(): void {
@@ -65,23 +65,20 @@ export class JoinSharing {
     visibility.conceal(user);
     this.#keyWhenConcealed = claim.joinedKey;
 
+    if (visibility.isKeptAlive) claim.rememberJoin();
     if (claim.isOwner) this.guard(this.#lease.pendingPushes);
 
     this.setComing(false);
-    this.#leaveBeforeDrift();
     this.handOverSoon();
   }
 
-  /** The next join of a page in `<KeepAlive>` would have the params of another route. So it leaves, and continues when it's back. */
-  #leaveBeforeDrift(): void {
-    const lease = this.#lease;
-    const { visibility, channel, claim } = lease;
-    if (!visibility.isKeptAlive || channel.status !== "errored" || !claim.isOwner) return;
-    if (keyOf(read(claim.current) ?? {}) === this.#keyWhenConcealed) return;
+  /** Whether the next join would give a page in `<KeepAlive>` the params of another route. Then it leaves, and continues when it's back. */
+  get isAdrift(): boolean {
+    const { ownerLease: owner } = this.#lease.claim;
+    if (!this.#lease.visibility.isKeptAlive || !owner?.visibility.isKeptAlive) return false;
 
-    this.#dismissAbsent();
-    claim.rememberJoin();
-    lease.leave();
+    const key = owner.sharing.#keyWhenConcealed;
+    return key !== undefined && !isEqual(JSON.parse(key), read(owner.claim.current));
   }
 
   /** In `<KeepAlive>`, these pushes end if a reconnect reads other params. */
@@ -108,7 +105,7 @@ export class JoinSharing {
     if (!visibility.isKeptAlive || key === undefined) return false;
 
     const keepsKey = key === claim.joinedKey && (topic?.isJoined || !claim.isOwner);
-    return !keepsKey && key !== keyOf(claim.ofJoin()());
+    return !keepsKey && !isEqual(JSON.parse(key), claim.ofJoin()());
   }
 
   /** A child without params comes before its parent, and would get the topic as the previous page has left it. So the parent joins first. */

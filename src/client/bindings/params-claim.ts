@@ -197,6 +197,11 @@ export class ParamsClaim {
     return this.#owner === this;
   }
 
+  get ownerLease(): ChannelLease | undefined {
+    const owner = this.#owner;
+    return owner === undefined ? undefined : owner.#lease;
+  }
+
   get #owner(): ParamsClaim | undefined {
     const { topic } = this.#lease;
     return topic && claimsBySource.get(topic.params.source.make);
