@@ -624,6 +624,43 @@ describe("Vue", () => {
     expect(joins.filter((team) => team === "a")).toEqual(["a"]);
   });
 
+  it.each([
+    ["b", "params changed"],
+    ["a", "a"],
+  ])("a refused page returns from KeepAlive beside a component of team %s", async (team, outcome) => {
+    const { client, strayRuns } = await openServer();
+    const state = vue.reactive({ team: "locked", isShown: true, hasSidebar: false });
+    const channels: Record<string, ReturnType<typeof useChat>> = {};
+    const useChat = (params = () => ({})) => composables.useChannel(client, "chat", params);
+    const save = () => outcomeOf(channels.child?.push("save", { team: "a" }) ?? Promise.resolve());
+
+    const component = (name: string, params?: () => object, render: () => unknown = nothing) =>
+      vue.defineComponent(() => {
+        channels[name] = useChat(params);
+        if (name === "child") vue.onActivated(save);
+        return render;
+      });
+    const [Child, About] = [component("child"), vue.defineComponent(() => nothing)];
+    const Page = component(
+      "page",
+      () => ({ team: state.team }),
+      () => vue.h(Child),
+    );
+    const Sidebar = component("sidebar", () => ({ team }));
+    const page = () => vue.h(state.isShown ? Page : About);
+    mount(() => vue.h("main", [vue.h(vue.KeepAlive, page), state.hasSidebar && vue.h(Sidebar)]));
+    await until(() => channels.child?.error.value, "the page is refused");
+
+    Object.assign(state, { team: "a", isShown: false });
+    await vue.nextTick();
+    state.hasSidebar = true;
+    await until(() => channels.sidebar?.status.value === "joined", "the sidebar has joined");
+
+    state.isShown = true;
+    await until(() => channels.child?.status.value === "joined", "the child has joined");
+    expect([await save(), strayRuns()]).toEqual([outcome, []]);
+  });
+
   describe("a page in KeepAlive, whose params follow the route", () => {
     async function openRoutes() {
       const server = await openServer();

@@ -2,7 +2,7 @@ import { keyOf, noParams } from "../join-params.js";
 import type { Push } from "../push.js";
 import type { Topic } from "../topic.js";
 import type { ChannelLease } from "./channel-lease.js";
-import { covers, isEqual, read, type Verdict } from "./compare-params.js";
+import { covers, read, type Verdict } from "./compare-params.js";
 
 /** Passes a topic's join from one component to the next as they come and go, and carries out what their claims decide. */
 export class JoinSharing {
@@ -17,7 +17,11 @@ export class JoinSharing {
   constructor(lease: ChannelLease, unasked: Set<ChannelLease>) {
     this.#lease = lease;
     this.#unasked = unasked;
-    lease.channel.onStatus(() => this.#admitRefused());
+
+    // Not before the join is accepted: a refusal can mount the very component that joins, and clearing it would unmount that again.
+    lease.channel.onStatus(() => {
+      if (lease.channel.status === "joined" && lease.claim.isOwner) this.#admitRefused();
+    });
   }
 
   /** The component is being mounted in this turn. */
@@ -56,8 +60,8 @@ export class JoinSharing {
       release();
     }
 
-    const { ownerLease } = lease.claim;
-    if (ownerLease) ownerLease.sharing.#admitRefused();
+    // Later, because Vue reveals a child before the parent whose params it belongs to.
+    if (lease.channel.status === "closed") queueMicrotask(() => this.#admitRefused());
   }
 
   conceal(): void {
@@ -78,7 +82,7 @@ export class JoinSharing {
     if (!this.#lease.visibility.isKeptAlive || !owner?.visibility.isKeptAlive) return false;
 
     const key = owner.sharing.#keyWhenConcealed;
-    return key !== undefined && !isEqual(JSON.parse(key), read(owner.claim.current));
+    return key !== undefined && !owner.claim.stillHas(key);
   }
 
   /** In `<KeepAlive>`, these pushes end if a reconnect reads other params. */
@@ -105,7 +109,7 @@ export class JoinSharing {
     if (!visibility.isKeptAlive || key === undefined) return false;
 
     const keepsKey = key === claim.joinedKey && (topic?.isJoined || !claim.isOwner);
-    return !keepsKey && !isEqual(JSON.parse(key), claim.ofJoin()());
+    return !keepsKey && !claim.stillHas(key);
   }
 
   /** A child without params comes before its parent, and would get the topic as the previous page has left it. So the parent joins first. */
@@ -184,11 +188,9 @@ export class JoinSharing {
     if (clears) topic.announceClear();
   }
 
-  /** Once this component's params are accepted, what was refused along with another page's joins again. */
+  /** What was refused along with another page's params joins again, if it agrees with the current ones. */
   #admitRefused(): void {
     const { channel, claim } = this.#lease;
-    if (channel.status !== "joined" || !claim.isOwner) return;
-
     const refused = channel.socket?.().refusedIn(channel.topic) ?? [];
     const key = claim.joinedKey ?? noParams;
     if (refused.length === 0 || key === noParams) return;
@@ -196,7 +198,7 @@ export class JoinSharing {
     for (const subscriber of refused)
       if (!subscriber.lease && !subscriber.hasParams) subscriber.resubscribe();
 
-    for (const other of this.#lease.othersAndLists) {
+    for (const other of [this.#lease, ...this.#lease.othersAndLists]) {
       const wasRefused = other.handle !== undefined && refused.includes(other.handle);
       const wanted = wasRefused && other.isPresent ? read(other.claim.current) : undefined;
       if (wanted === undefined || !covers(JSON.parse(key), wanted)) continue;

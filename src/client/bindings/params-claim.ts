@@ -52,6 +52,11 @@ export class ParamsClaim {
     if (params) this.#overrides = { ...this.#overrides, ...params };
   }
 
+  /** Whether its params are those of this key, apart from what `rejoin` has passed since. */
+  stillHas(key: string): boolean {
+    return isEqual({ ...JSON.parse(key), ...this.#overrides }, read(this.ofJoin()));
+  }
+
   /** Makes this the owner of each join with these params. */
   own(source: () => Params): () => Params {
     claimsBySource.set(source, this);
