@@ -757,6 +757,16 @@ describe("Vue", () => {
       await visit("b");
     });
 
+    it("can't push for the team that a header has switched to", async () => {
+      const { client, visit, save } = await openRoutes();
+      await visit(undefined);
+
+      const header = bindChannel(client, "chat");
+      onTestFinished(header.subscribe(() => {}));
+      await header.rejoin({ team: "b" });
+      expect(await save("a")).toBe("params changed");
+    });
+
     it("keeps its join if only a token has changed meanwhile", async () => {
       const { route, visit, joins } = await openRoutes();
       const count = joins.length;

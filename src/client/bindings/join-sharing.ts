@@ -2,7 +2,7 @@ import { keyOf, noParams } from "../join-params.js";
 import type { Push } from "../push.js";
 import type { Topic } from "../topic.js";
 import type { ChannelLease } from "./channel-lease.js";
-import { covers, read, type Verdict } from "./compare-params.js";
+import { covers, isEqual, read, type Verdict } from "./compare-params.js";
 
 /** Passes a topic's join from one component to the next as they come and go, and carries out what their claims decide. */
 export class JoinSharing {
@@ -60,8 +60,12 @@ export class JoinSharing {
       release();
     }
 
-    // Later, because Vue reveals a child before the parent whose params it belongs to.
-    if (lease.channel.status === "closed") queueMicrotask(() => this.#admitRefused());
+    // Never at once, because Vue reveals a child before its parent. A refusal is the `error` of those that have joined.
+    if (lease.channel.status === "closed")
+      lease.topic?.whenJoined().then(
+        () => this.#admitRefused(),
+        () => {},
+      );
   }
 
   conceal(): void {
@@ -109,7 +113,7 @@ export class JoinSharing {
     if (!visibility.isKeptAlive || key === undefined) return false;
 
     const keepsKey = key === claim.joinedKey && (topic?.isJoined || !claim.isOwner);
-    return !keepsKey && !claim.stillHas(key);
+    return !keepsKey && !isEqual(JSON.parse(key), read(claim.ofJoin()));
   }
 
   /** A child without params comes before its parent, and would get the topic as the previous page has left it. So the parent joins first. */
