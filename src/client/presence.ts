@@ -45,7 +45,7 @@ export class Presences {
     return this.#keys.size + this.#unlisted;
   }
 
-  /** Call it for each accepted join: the server sends the list again. Earlier changes are dropped, because those after them may be lost. */
+  /** Call it for each accepted join: the server sends the whole list again, which replaces the diffs of the previous join. */
   joined(): void {
     this.#earlyDiffs = [];
   }

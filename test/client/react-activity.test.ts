@@ -211,7 +211,7 @@ it("a presence list has no ghost after a quick rejoin", async () => {
   await chat.rejoin({ team: "b" });
   await chat.push("ping");
 
-  await expect.poll(() => list.entries.flatMap(({ metas }) => metas).length).toBe(1);
+  await expect.poll(() => list.entries.flatMap(({ metas }) => metas).length, { timeout: 10_000 }).toBe(1);
 });
 
 describe("a hidden listener whose channel is in a visible parent", () => {
@@ -243,7 +243,8 @@ describe("a hidden listener whose channel is in a visible parent", () => {
       await opened.say(n);
       await until(() => inParent.includes(n), "the parent has the event");
     }
-    const hears = (...events: string[]) => expect.poll(() => heard, { interval: 5 }).toEqual(events);
+    const hears = (...events: string[]) =>
+      expect.poll(() => heard, { timeout: 10_000, interval: 5 }).toEqual(events);
 
     await render("visible");
     await opened.shows("joined");

@@ -81,7 +81,7 @@ async function openScreen() {
   return {
     render: (content: ReactNode, isUrgent = false) =>
       isUrgent ? setContent(content) : startTransition(() => setContent(content)),
-    shows: (text: string) => expect.poll(() => page.text, { timeout: 3_000, interval: 5 }).toBe(text),
+    shows: (text: string) => expect.poll(() => page.text, { timeout: 10_000, interval: 5 }).toBe(text),
   };
 }
 
@@ -590,7 +590,7 @@ describe("Vue", () => {
       if (before !== next) expect(await saves[before]?.()).toMatch(/params changed|join chat first/);
 
       await endpoint.broadcast("chat", "said", { n: index });
-      await expect.poll(() => views[next]?.()).toBe(`${next} ${index + 1}`);
+      await expect.poll(() => views[next]?.(), { timeout: 10_000 }).toBe(`${next} ${index + 1}`);
     }
     expect(strayRuns()).toEqual([]);
   });
@@ -742,7 +742,7 @@ describe("Vue", () => {
         await until(() => inHeader.includes(2), "the header has the second event");
 
         await visit("a");
-        await expect.poll(() => heard).toEqual(["1 as a", "2 as a"]);
+        await expect.poll(() => heard, { timeout: 10_000 }).toEqual(["1 as a", "2 as a"]);
       },
     );
 

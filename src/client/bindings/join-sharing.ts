@@ -18,7 +18,7 @@ export class JoinSharing {
     this.#lease = lease;
     this.#unasked = unasked;
 
-    // Not before the join is accepted: a refusal can mount the very component that joins, and clearing it would unmount that again.
+    // Wait until the join is accepted. This component may be mounted only while another shows its error, so clearing that early would loop.
     lease.channel.onStatus(() => {
       if (lease.channel.status === "joined" && lease.claim.isOwner) this.#admitRefused();
     });
@@ -60,7 +60,7 @@ export class JoinSharing {
       release();
     }
 
-    // Never at once, because Vue reveals a child before its parent. A refusal is the `error` of those that have joined.
+    // Always asynchronous, because Vue reveals a child before its parent. If the join is refused, its components show the error.
     if (lease.channel.status === "closed")
       lease.topic?.whenJoined().then(
         () => this.#admitRefused(),
@@ -184,7 +184,7 @@ export class JoinSharing {
       topic.expectOtherParams();
     }
 
-    // `keep` decides itself what a page shows during a join.
+    // With `keep`, the keeper decides what the page shows during a join.
     const clears = verdict === "replace" && !topic.keeper;
     if (clears) topic.clear();
     topic.params.use({ make, key: keyOf(make()) });
@@ -219,7 +219,7 @@ export class JoinSharing {
     for (const other of absent) other.leave();
   }
 
-  /** Joins anew with this component's params. Those on the screen come along, but nothing that the previous params have selected. */
+  /** Joins anew with this component's params. Visible components move to the new join, without the data of the old one. */
   #replace(topic: Topic): void {
     const wasJoined = topic.isJoined;
     this.#lease.rejectPushesForOtherParams();

@@ -6,14 +6,18 @@ import type { Params } from "../subscriber.js";
 import type { ChannelStatus } from "../topic.js";
 import type { HistoryEvent } from "../types.js";
 
-/** A channel of the client, without the types of its events. */
-export interface UntypedChannel {
+/** What a page sees of a channel. */
+export interface ChannelView {
   readonly topic: string;
   readonly status: ChannelStatus;
   readonly reply: unknown;
   readonly error: ChannelError | undefined;
   readonly state: unknown;
   readonly hasEnded: boolean;
+}
+
+/** A channel of the client, without the types of its events. */
+export interface UntypedChannel extends ChannelView {
   readonly pendingCount: number;
   /** These params apply only if no other channel has joined the topic. */
   join(params: (() => Params) | undefined, resumes: Resumes): Promise<unknown>;

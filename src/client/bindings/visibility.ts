@@ -3,7 +3,7 @@ import type { Owner } from "../owner.js";
 import type { User } from "../user.js";
 
 /**
- * Whether a component is on the screen. Its subscriptions don't tell:
+ * Whether a component is on the screen. Its subscriptions aren't enough to tell:
  *
  * - It's *coming* from its mount until it subscribes. Its children and its layout effects can push meanwhile.
  * - It's *concealed* before its subscriptions end. They even last in `<KeepAlive>`, and behind the fallback of `<Suspense>`.
