@@ -634,7 +634,7 @@ describe("Vue", () => {
     const useChat = (params = () => ({})) => composables.useChannel(client, "chat", params);
     const save = () => outcomeOf(channels.child?.push("save", { team: "a" }) ?? Promise.resolve());
 
-    const component = (name: string, params?: () => object, render: () => unknown = nothing) =>
+    const component = (name: string, params?: () => object, render: () => vue.VNodeChild = nothing) =>
       vue.defineComponent(() => {
         channels[name] = useChat(params);
         if (name === "child") vue.onActivated(save);
