@@ -2,13 +2,11 @@
 
 import { SimurghError } from "../shared/errors.js";
 import type { Call } from "./call.js";
+import { DISCONNECT_EVENT } from "./delivery/reserved-names.js";
 import type { Route, SessionHost } from "./host.js";
 import { phx } from "./protocol/message.js";
 import { presenceEvents } from "./protocol/presence.js";
 import { roomEvents } from "./protocol/room.js";
-
-/** A broadcast of this event closes the connections whose id is its topic. */
-export const DISCONNECT_EVENT = "disconnect";
 
 /** Tells phoenix.js whether it has missed messages. */
 const HISTORY_EVENT = "history";

@@ -12,6 +12,7 @@ import type { Broadcast } from "./delivery/broadcast.js";
 import { ChannelSet } from "./delivery/channel-set.js";
 import type { Subscriber } from "./delivery/pubsub.js";
 import { Refusal } from "./delivery/refusal.js";
+import { DISCONNECT_EVENT } from "./delivery/reserved-names.js";
 import { contentOf, decode, decodeInSteps, needsSteps } from "./delivery/serializer.js";
 import { SessionWriter } from "./delivery/session-writer.js";
 import type { Frame, FrameBatch } from "./frame.js";
@@ -26,7 +27,6 @@ import { badMessage, closeCodes } from "./protocol/close-codes.js";
 import { HISTORY_REQUEST } from "./protocol/internal-events.js";
 import { type Message, type ProtocolFault, phx } from "./protocol/message.js";
 import type { Vsn } from "./protocol/vsn.js";
-import { DISCONNECT_EVENT } from "./reserved-events.js";
 import type { BufferTally, ClosedBy, Sink, SinkHandler } from "./transport.js";
 
 /** Maximum bytes of a `phx_leave` above the rate limits. Clients send none with a payload. */

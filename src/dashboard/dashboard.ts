@@ -96,6 +96,7 @@ export class Dashboard {
       counters,
       metrics,
       identityKeys: core.identityKeys,
+      disconnects: core.disconnects,
       flusher,
       pacer: new Pacer(systemClock),
       blocking: new BlockingWatch(systemClock, logger, coreWaitMs),
@@ -185,6 +186,7 @@ export class Dashboard {
         this.#follower.unfollow(request.to);
         break;
       case "disconnect":
+        this.#core.disconnects.note(request.name);
         this.#reportReached(request, this.#follower.disconnect(request.name));
         break;
       case "publish":

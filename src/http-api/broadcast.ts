@@ -1,5 +1,5 @@
 import { Broadcast } from "../channels/delivery/broadcast.js";
-import { DISCONNECT_EVENT } from "../channels/reserved-events.js";
+import { DISCONNECT_EVENT } from "../channels/delivery/reserved-names.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
 import type { HttpAnswer } from "../shared/http-answer.js";
 import { ACCEPTED, type Call, idempotencyKeyOf, objectBody } from "./call.js";

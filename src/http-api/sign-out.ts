@@ -1,8 +1,7 @@
 /** The requests that end connections and tokens. */
 
 import type { Revocation } from "../auth/auth-options.js";
-import { isReserved } from "../channels/delivery/reserved-names.js";
-import { DISCONNECT_EVENT } from "../channels/reserved-events.js";
+import { DISCONNECT_EVENT, isReserved } from "../channels/delivery/reserved-names.js";
 import { plainMessageOf } from "../shared/errors.js";
 import { type HttpAnswer, json } from "../shared/http-answer.js";
 import { ACCEPTED, type Call, objectBody } from "./call.js";

@@ -1,7 +1,7 @@
 /** The forms of broadcasts that the clients of Supabase send and receive. */
 
 import { USER_BROADCAST } from "../channels/delivery/binary-message.js";
-import { DISCONNECT_EVENT } from "../channels/reserved-events.js";
+import { DISCONNECT_EVENT } from "../channels/delivery/reserved-names.js";
 import { header } from "../sockets/connect-request.js";
 import { type Call, jsonBody } from "./call.js";
 import { ApiFailure, notFound } from "./failure.js";

@@ -60,22 +60,36 @@ export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise
   return andThen(handshakes.acquire(handshake), (isGranted) => {
     if (!isGranted) return counted(mount, handshake, OVERLOADED);
 
-    let decision: MaybePromise<ConnectDecision>;
-    try {
-      decision = decideConnect(mount, handshake);
-    } catch (cause) {
-      decision = crashed(mount, cause);
-    }
+    const watch = mount.socket.id === undefined ? undefined : mount.disconnects.watch();
+    const release = (): void => {
+      handshakes.release();
+      // The transport opens the session in this turn.
+      if (watch !== undefined) setImmediate(() => mount.disconnects.unwatch(watch));
+    };
 
+    const decision = decideOrCrash(mount, handshake, watch);
     if (isPromise(decision)) {
       return inTime(mount, handshake, decision)
         .then((made) => counted(mount, handshake, made))
-        .finally(() => handshakes.release());
+        .finally(release);
     }
 
-    handshakes.release();
+    release();
     return counted(mount, handshake, decision);
   });
+}
+
+function decideOrCrash(
+  mount: Mount,
+  handshake: Handshake,
+  watch: number | undefined,
+): MaybePromise<ConnectDecision> {
+  const decide = (): MaybePromise<ConnectDecision> => decideConnect(mount, handshake, watch);
+  try {
+    return watch === undefined ? decide() : mount.disconnects.runAs(watch, decide);
+  } catch (cause) {
+    return crashed(mount, cause);
+  }
 }
 
 function crashed({ logger, path }: Mount, cause: unknown): ConnectDecision {
@@ -119,7 +133,37 @@ export function openSession(mount: Mount, accepted: AcceptedConnect, sink: Sink)
   // Since the decision, other sockets may have opened, or the token may have been revoked.
   if (permit === undefined) session.close(closeCodes.policyViolation, "too many connections");
   else session.attachment(SessionAuth)?.checkRevoked();
+
+  applyDisconnects(mount, session, accepted);
   return session;
+}
+
+/** Closes a session whose id was disconnected during its handshake, or is disconnected before the other nodes know of its subscription. */
+function applyDisconnects(
+  { disconnects, pubsub, logger, path }: Mount,
+  session: Session,
+  { id, watch }: AcceptedConnect,
+): void {
+  if (id === undefined || watch === undefined || session.ended) return;
+
+  const closeIfDisconnected = (since: number): void => {
+    if (session.ended || !disconnects.has(id, since)) return;
+
+    const fix =
+      "if connect causes this each time, call endpoint.disconnect in connect itself, or disconnect at the sign-in";
+    logger.warn("client was disconnected while it was connecting, so it connects again", { path, fix });
+    session.close(closeCodes.goingAway, "disconnect");
+  };
+
+  const announced = pubsub.subscribe(id, session);
+  closeIfDisconnected(watch);
+  if (announced === undefined) return;
+
+  const next = disconnects.watch();
+  void announced.then(() => {
+    closeIfDisconnected(next);
+    disconnects.unwatch(next);
+  });
 }
 
 /** Waits until the application has decided, `connectTimeoutMs` is over, or the client has disconnected. */

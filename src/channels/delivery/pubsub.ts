@@ -10,7 +10,7 @@ import { onRejection } from "../../shared/result.js";
 import { ThrottledLogger } from "../../shared/throttled-logger.js";
 import type { BroadcastEvent } from "./broadcast.js";
 import { Broadcast } from "./broadcast.js";
-import { ReservedNames } from "./reserved-names.js";
+import { DISCONNECT_EVENT, ReservedNames } from "./reserved-names.js";
 
 /** A subscriber of a topic on this node. */
 export interface Subscriber {
@@ -43,6 +43,14 @@ export interface PubSubHistory {
   follow(topic: string): () => void;
 }
 
+/** Learns of the broadcasts that close connections, whether or not their topics have subscribers. */
+export interface DisconnectWatcher {
+  /** This node is about to send one. */
+  announce(id: string): void;
+  /** One is delivered on this node. */
+  note(id: string): void;
+}
+
 export type PubSubContext = Pick<PubSubHost, "nodeName" | "clock" | "random" | "logger">;
 
 /**
@@ -71,6 +79,7 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   history: History | undefined = undefined;
   /** Delivers the broadcasts of a topic's room on this node, until the returned function is called. Undefined: no channel has state. */
   followRoom: ((topic: string) => () => void) | undefined = undefined;
+  disconnects: DisconnectWatcher | undefined = undefined;
   /** False while a node may be linked that would drop a broadcast which names its room. */
   mayNameRooms = (): boolean => true;
   /** Approximate payload bytes delivered to subscribers of this node. */
@@ -245,6 +254,9 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
 
   /** Like `broadcast`, without a trace. */
   send(broadcast: Broadcast, from: object | undefined): void {
+    // A node whose subscription is too late for the broadcast has then heard of it before the subscription is confirmed.
+    if (broadcast.event === DISCONNECT_EVENT) this.disconnects?.announce(broadcast.topic);
+
     // Other nodes first, as in Phoenix: if the engine refuses the message, no client receives it.
     const namesRoom = broadcast.room !== undefined && this.mayNameRooms();
     const data = namesRoom ? broadcast.encodeWithRoom() : broadcast.encode();
@@ -279,6 +291,8 @@ export class PubSub<History extends PubSubHistory = PubSubHistory> {
   }
 
   dispatch(broadcast: Broadcast, from?: object): void {
+    if (broadcast.event === DISCONNECT_EVENT) this.disconnects?.note(broadcast.topic);
+
     const interest = this.#topics.get(broadcast.topic);
     if (interest === undefined) return;
 

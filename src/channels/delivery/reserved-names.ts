@@ -10,6 +10,9 @@ export const API_PREFIX = `${RESERVED_PREFIX}api:`;
 /** Topics with this prefix belong to the dashboard. */
 export const DASHBOARD_PREFIX = `${RESERVED_PREFIX}dashboard:`;
 
+/** A broadcast of this event closes the connections whose id is its topic. */
+export const DISCONNECT_EVENT = "disconnect";
+
 /** `simurgh/client` makes this event when it has missed something in a room. A page could not tell it from one that was sent. */
 const GAP_EVENT = "room_gap";
 
