@@ -12,6 +12,7 @@ import {
   allBuckets,
   fingerprintKey,
   isApplicationKey,
+  otherSubjectKey,
   type Revocable,
   type RevocationEntry,
   type Revocations,
@@ -23,7 +24,14 @@ import {
 /** A clock that differs by more must not revoke the tokens that other nodes sign next. */
 const SMALL_LEAD_MS_MAX = 1_000;
 
-const REPORTED_USERS_MAX = 1_000;
+/** An issuer may round its time up to a whole second. */
+const ISSUE_ROUNDING_S = 1;
+
+/** Within this time, a node has closed the connections that a revocation ends, and has told the others what it found. */
+const CLOSING_MS = 300;
+
+const OTHER_SUBJECT =
+  "a socket's user function returns the revoked name for a token with another sub, so other entrances may accept that user's tokens. If you meant this user, revoke their sub. If not, give that function's results a prefix";
 
 const NO_ENTRANCES =
   "no node has told this process where tokens are accepted, so this socket's may still work: revoke the user or the tokenId instead, or use a publisher";
@@ -69,13 +77,11 @@ export class SignOuts {
   undecidedCount = 0;
   readonly #auth: NodeRevocations;
   readonly #context: SignOutContext;
-  /** What `#passOn` has added, and the other nodes don't have yet. */
+  /** What `#addAndShare` has added, and the other nodes don't have yet. */
   readonly #unshared: RevocationEntry[] = [];
   /** The latest time of the users' sign-outs that wait for `#revokeUnnamed`. 0: none waits. */
   #unnamedBeforeS = 0;
   #unnamedStored = Promise.resolve();
-  /** See `#reportOtherSubject`. */
-  readonly #reportedUsers = new Set<string>();
 
   constructor(auth: NodeRevocations, context: SignOutContext) {
     this.#auth = auth;
@@ -114,16 +120,29 @@ export class SignOuts {
     unfit: SimurghError | undefined,
   ): Promise<void> {
     const { clock } = this.#context;
+    const closedAtMs = clock.now() + CLOSING_MS;
     const known = this.#reportMissed(read);
     let missed: SimurghError | undefined;
     try {
       [, missed] = await Promise.all([stored, known ?? this.#holdOrFail(read)]);
     } finally {
       // The revocation is in effect either way, so the caller may go on to sign a token. This node signs by its own clock.
-      const leftMs = read.validFromMs - clock.now() - Math.min(this.#smallLeadMs, 0);
+      const validFromMs = read.validFromMs - Math.min(this.#smallLeadMs, 0);
+      const leftMs = Math.max(validFromMs, closedAtMs) - clock.now();
       if (leftMs > 0 && !this.#auth.isStopped) await pause(clock, leftMs);
     }
-    if (missed !== undefined || unfit !== undefined) throw missed ?? unfit;
+
+    const failure = missed ?? this.#otherSubjectOf(read) ?? unfit;
+    if (failure !== undefined) throw failure;
+  }
+
+  /** The node that has met such a token has reported it. */
+  #otherSubjectOf({ entries }: Revocations): SimurghError | undefined {
+    const { revocations } = this.#auth;
+    const hasMetOne = entries.some(
+      ({ key, issuedBeforeS }) => revocations.timeOf(otherSubjectKey(key)) >= issuedBeforeS,
+    );
+    return hasMetOne ? new SimurghError("revocation_incomplete", OTHER_SUBJECT) : undefined;
   }
 
   /** Resolves with the error that it has reported, if another node can't apply a revocation. Rejects if the store fails. */
@@ -204,6 +223,20 @@ export class SignOuts {
     return Math.abs(aheadMs) <= SMALL_LEAD_MS_MAX ? aheadMs : 0;
   }
 
+  /** A sign-out compares times, so it misses a token that says it was issued later. */
+  checkIssueTime(issuedAtS: number | undefined): void {
+    const aheadS = (issuedAtS ?? 0) - this.#context.clock.now() / 1_000;
+    if (aheadS <= ISSUE_ROUNDING_S) return;
+
+    this.#context.logger.warn(
+      "the clock of a token's issuer is ahead, so a sign-out misses its newest tokens",
+      {
+        aheadS: Math.round(aheadS),
+        fix: "synchronize the clocks of the issuer and the nodes, for example with NTP",
+      },
+    );
+  }
+
   /** Without `at`, as before `connect`, only what the token itself says counts. */
   isRevoked(token: Revocable, at?: NamesAt): boolean {
     const { revocations } = this.#auth;
@@ -226,13 +259,9 @@ export class SignOuts {
 
   /** The application may have meant this client, so it's refused. But only a subject names a user at every entrance. */
   #reportOtherSubject(user: string, path: string): void {
-    if (this.#reportedUsers.has(user)) return;
-    if (this.#reportedUsers.size >= REPORTED_USERS_MAX) this.#reportedUsers.clear();
-    this.#reportedUsers.add(user);
-
-    this.#reportGap([
-      `${path} refuses a token with another sub, because its user function returns the revoked name. If you meant this user, revoke their sub, which works at every entrance. If not, give that function's results a prefix`,
-    ]);
+    const key = `user:${user}`;
+    const entry = { key: otherSubjectKey(key), issuedBeforeS: this.#auth.revocations.timeOf(key) };
+    if (this.#addAndShare([entry])) this.#reportGap([`at ${path}, ${OTHER_SUBJECT}`]);
   }
 
   /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */
@@ -254,11 +283,17 @@ export class SignOuts {
       key,
       issuedBeforeS,
     }));
-    if (!this.#auth.add({ everyoneBeforeS: 0, entries })) return;
+    this.#addAndShare(entries);
+  }
+
+  /** Returns false if the node had these entries. */
+  #addAndShare(entries: readonly RevocationEntry[]): boolean {
+    if (!this.#auth.add({ everyoneBeforeS: 0, entries })) return false;
 
     // One sweep can find thousands.
     if (this.#unshared.length === 0) this.#context.clock.after(0, this.#shareUnshared);
     this.#unshared.push(...entries);
+    return true;
   }
 
   readonly #shareUnshared = (): void =>

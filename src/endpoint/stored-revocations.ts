@@ -12,6 +12,7 @@ import type { RoomStore, Store } from "../rooms/store.js";
 import type { Cancel, Clock } from "../shared/clock.js";
 import { isStoreRefusal, isStoreUnreachable, plainMessageOf, SimurghError } from "../shared/errors.js";
 import type { Logger } from "../shared/logger.js";
+import { pause } from "../shared/pause.js";
 import type { Random } from "../shared/random.js";
 import { settlesWithin } from "../shared/settles-within.js";
 import { SingleFlight } from "../shared/single-flight.js";
@@ -27,7 +28,10 @@ const LOST_MS_MAX = 86_400_000;
 /** How long a node leaves a store alone that has refused it, unless a caller waits. */
 const REFUSED_PAUSE_MS = 10_000;
 
-/** The longest waits: for the store to open, for one request, for a caller of `revoke`, in a start, and in a stop. */
+/** Between the attempts of a reload. A connection may have broken while the node was frozen. */
+const RELOAD_GAP_MS = 100;
+
+/** The longest waits: for the store to open, for one request, for a caller of `revoke`, in a start or a reload, and in a stop. */
 const OPEN_MS = 15_000;
 const REQUEST_MS = 5_000;
 const SAVE_MS = 10_000;
@@ -76,8 +80,9 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
   #dataLossRisk: string | undefined = undefined;
   /** Whether the store may have records that this node has not read. */
   #mustLoad = true;
-  /** Monotonic. */
+  /** When the latest read began, and the latest one that succeeded. Monotonic. */
   #loadedAtMs = 0;
+  #completeAsOfMs = Number.NEGATIVE_INFINITY;
   #refusedAtMs = Number.NEGATIVE_INFINITY;
   /** The nodes that have gone without a word, and when. Monotonic. */
   readonly #lostNodes = new Map<string, number>();
@@ -104,6 +109,20 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
 
     const isInTime = await settlesWithin(clock, START_MS, this.#sync());
     if (!isInTime) this.#failed(`no answer within ${START_MS} ms`);
+  }
+
+  async reload(): Promise<void> {
+    const { clock } = this.#context;
+    const sinceMs = clock.monotonic();
+
+    for (let leftMs = START_MS; leftMs > 0; leftMs = sinceMs + START_MS - clock.monotonic()) {
+      this.#mustLoad = true;
+      await settlesWithin(clock, leftMs, this.#sync());
+      if (this.#completeAsOfMs >= sinceMs) return;
+
+      await pause(clock, RELOAD_GAP_MS);
+    }
+    this.#failed(this.#failure ?? `no answer within ${START_MS} ms`);
   }
 
   /** A command has added revocations to the store. */
@@ -228,6 +247,7 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
       throw isStoreRefusal(cause) ? this.#refused(cause) : cause;
     }
     this.hasLoaded = true;
+    this.#completeAsOfMs = this.#loadedAtMs;
     this.refusal = undefined;
   }
 

@@ -68,6 +68,7 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     const rights = await callAndReport(core.reportError, { kind: "api" }, () => authorize(secret));
     if (!rights || meansNo(rights)) return undefined;
 
+    await core.auth.freezes.whenCaughtUp();
     if (!core.serving || !core.auth.admitsTokens()) throw notReady();
 
     const isAnonymous = rights.anonymous === true;
@@ -123,6 +124,7 @@ function refusalOf({ auth }: EndpointCore, token: TokenFacts, verifying: Verifyi
   const life = liveToken(token, verifying, auth.lifetimeMaxS);
   if ("reason" in life) return life;
 
+  auth.signOuts.checkIssueTime(token.issuedAtS);
   return auth.signOuts.isRevoked(life, isPublic ? undefined : API) ? { reason: "revoked" } : undefined;
 }
 

@@ -38,7 +38,8 @@ class Joins {
 
 function expectNoTopics(node: FakeNode, connections: number): void {
   expect(node.core.counters.channels).toBe(0);
-  expect(node.core.pubsub.stats().topics, "only the topic of the socket id").toBe(connections > 0 ? 1 : 0);
+  const { topics } = node.core.pubsub.stats();
+  expect(topics, "only that of all disconnects, and that of the socket id").toBe(connections > 0 ? 2 : 1);
 }
 
 describe("a pending join", () => {

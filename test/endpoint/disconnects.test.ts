@@ -1,9 +1,10 @@
 /** A disconnect also closes a client whose handshake has read what was true before it. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { channel, createEndpoint, type PubSubAdapter, socket } from "../../src/index.js";
+import { channel, createEndpoint, type Endpoint, type PubSubAdapter, socket } from "../../src/index.js";
 import { createPublisher } from "../../src/publisher.js";
 import { jsonToken, jsonVerifier } from "../support/auth/json-tokens.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
 import { nextJson, openLongPoll, openWire, sendJson } from "../support/clients/wire-client.js";
 import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
@@ -25,7 +26,7 @@ async function start(cluster: FakeCluster, name: string) {
     },
   };
 
-  const room = channel()
+  const room = channel<AnyEvents>()
     .join()
     .on("ban", (ch) => void ch.broadcast("disconnect", {}));
   const users = socket({
@@ -83,7 +84,7 @@ async function start(cluster: FakeCluster, name: string) {
     return { reached: reached.promise, resume: resumed.resolve };
   }
 
-  return { endpoint, port, publisher, during, isServed, pauseAt };
+  return { endpoint: endpoint as Endpoint, port, publisher, during, isServed, pauseAt };
 }
 
 type Node = Awaited<ReturnType<typeof start>>;

@@ -272,7 +272,7 @@ describe("a connection with a socket id", () => {
     node.core.pubsub.broadcast("user:1", "disconnect", {});
     for (const { sink } of [one, two]) expect(sink.closing).toEqual({ code: 1001, reason: "disconnect" });
     await turn();
-    expect(node.core.pubsub.stats().topics).toBe(0);
+    expect(node.core.pubsub.stats().topics, "only that of all disconnects").toBe(1);
   });
 
   it("can be closed by its own handler, and receives nothing after the close frame", async () => {

@@ -563,7 +563,7 @@ describe("a user whom the socket's user function names, and whose token has anot
       await node.connect(tokenOf({ sub: "8", name: "omar" })),
     ];
 
-    await node.endpoint.revokeAndWait({ user });
+    await Promise.allSettled([node.endpoint.revokeAndWait({ user })]);
     await until(() => ofAda.closing, "the connection is closed");
 
     expect([ofAda.closing?.code, ofOmar.closing]).toEqual([4003, undefined]);
@@ -573,6 +573,42 @@ describe("a user whom the socket's user function names, and whose token has anot
     // Only the socket knows that name, so it has to meet a token before the other entrances refuse it.
     const report = expect.stringMatching(/revocation_incomplete.*\/socket.*sub/);
     expect(reported).toEqual(user === "ada" ? [report] : []);
+  });
+
+  describe.each(["its own node", "another node"])("with a connection on %s", (place) => {
+    const ways: Record<string, (node: Node, user: string) => Promise<unknown>> = {
+      revokeAndWait: ({ endpoint }, user) => endpoint.revokeAndWait({ user }),
+      "revokeAndWait with a time": ({ endpoint }, user) =>
+        endpoint.revokeAndWait({ user, issuedBefore: new Date(Date.now() - 2_000) }),
+      publisher: ({ port }, user) =>
+        createPublisher({ url: `http://127.0.0.1:${port}/api`, key: KEY }).revoke({ user }, { wait: true }),
+    };
+
+    it.each(Object.entries(ways))(
+      "%s fails for that name, and works for the subject",
+      async (_way, revoke) => {
+        const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+        const own = await start({ namesUser: true, name: "a@test", pubsub: cluster.createAdapter() });
+        const other = await start({ namesUser: true, name: "b@test", pubsub: cluster.createAdapter() });
+        // A new node first listens to the others, which would hide a wait that is too short.
+        await own.endpoint.revokeAndWait({ user: "nobody" });
+        await (place === "its own node" ? own : other).connect(tokenOfAda());
+
+        await expect(revoke(own, "ada")).rejects.toThrow(/revocation_incomplete.*revoke their sub/);
+        await revoke(own, "7");
+
+        expect(await own.statusOf(tokenOfAda({ n: 2 }))).toBe(401);
+      },
+    );
+  });
+
+  it("doesn't fail the later sign-outs of a user who has that name as the subject", async () => {
+    const node = await start({ namesUser: true });
+    await node.connect(tokenOfAda());
+    await expect(node.endpoint.revokeAndWait({ user: "ada" })).rejects.toThrow("revocation_incomplete");
+
+    await node.endpoint.revokeAndWait({ user: "ada" });
+    expect(await node.statusOf(tokenOf({ name: "someone" }))).toBe(401);
   });
 
   it("can't renew with a token from before the sign-out", async () => {
@@ -601,6 +637,18 @@ it("the tokens of a revoked socket never crowd other users out, and the log says
     expect(await node.entrances.websocket(tokenOf({ name: "phone", iat: nowS() - n }))).toBe(401);
   expect(await node.statusOf(tokenOf({ name: "laptop", iat: nowS() - 60 }))).toBe(200);
   expect(logger.at("error")).toContain("no space to tell other entrances of a revoked token");
+});
+
+it.each(["websocket", "api"] as const)("the log says if an issuer's clock is ahead: %s", async (entrance) => {
+  const logger = new MemoryLogger();
+  const node = await start({ logger });
+  const warnings = () => logger.at("warn").filter((line) => line.includes("issuer is ahead"));
+
+  await node.entrances[entrance](tokenOf({ iat: Math.ceil(nowS()) }));
+  expect(warnings()).toEqual([]);
+
+  await node.entrances[entrance](tokenOf({ iat: nowS() + 9 }));
+  expect(warnings()).toHaveLength(1);
 });
 
 it("a socket that refuses a shared token doesn't accept it again", async () => {

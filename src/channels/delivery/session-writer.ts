@@ -22,6 +22,12 @@ const WRITE_BYTES = 64 * 1024;
 /** Larger frames and batches are written without copying them. */
 const JOINED_BYTES = 16 * 1024;
 
+/** Nothing is written for now. */
+interface Hold {
+  /** Set if the connection closes afterwards. */
+  close?: { readonly code: number; readonly reason: string };
+}
+
 /**
  * Everything that one client receives. Messages wait here until the end of the turn, and broadcasts in the feeds of their topics.
  * Each call first takes the broadcasts that precede it, so the order is always that of the calls. `BufferBudget` limits
@@ -53,7 +59,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
   #isScheduled = false;
   /** Whether the sink is full, until `drained`. */
   #isBlocked = false;
-  #isEnded = false;
+  #state: "open" | "ended" | Hold = "open";
   /** Bytes in the sink at the last call of `sampleStall`. Undefined if the sink was not full then, or has drained since. */
   #unreadBytes: number | undefined = undefined;
   /** Since when data has been waiting without a pause; monotonic milliseconds. */
@@ -109,7 +115,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
 
   /** Adds frames to the queue. Everything passes through here. */
   #put(frames: Frame | Batch, key?: string): void {
-    if (this.#isEnded) return;
+    if (this.#state !== "open" && (this.#state === "ended" || this.#state.close !== undefined)) return;
     if (key !== undefined || this.#backlog !== undefined) {
       this.#addToBacklog(frames, key);
       return;
@@ -122,7 +128,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
     counters.bytes_out_total += frames.byteLength;
 
     this.#enqueue(frames);
-    if (this.#isBlocked) {
+    if (this.#isBlocked || this.#state !== "open") {
       this.#flusher.budget.add(frames.byteLength + FRAME_OVERHEAD_BYTES);
     } else if (this.#pendingBytes > WRITE_BYTES) {
       this.#write();
@@ -151,11 +157,12 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
   }
 
   #write(): void {
-    while (this.#pending !== undefined && !this.#isBlocked && !this.#isEnded) {
+    this.#flusher.beforeWrite();
+    while (this.#pending !== undefined && !this.#isBlocked && this.#state === "open") {
       this.#writeToSink(this.#dequeue(this.#pending));
     }
 
-    if (this.#lag?.isWatched === true && !this.#isEnded) this.#lag.pingIfDue();
+    if (this.#lag?.isWatched === true && this.#state === "open") this.#lag.pingIfDue();
   }
 
   #enqueue(frames: Frame | Batch): void {
@@ -218,6 +225,23 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
     this.#unreadBytes = undefined;
     this.#write();
     this.#resume();
+  }
+
+  /** Keeps all frames and the close from the client, until the returned function is called. One hold at a time. */
+  hold(): (frames: "send" | "drop") => void {
+    const hold: Hold = {};
+    if (this.#state === "open") this.#state = hold;
+
+    return (frames) => {
+      if (this.#state !== hold) return;
+
+      this.catchUp();
+      if (frames === "drop") this.discard();
+      this.#state = "open";
+
+      if (hold.close === undefined) this.#write();
+      else this.close(hold.close.code, hold.close.reason);
+    };
   }
 
   // Clients that are behind.
@@ -318,8 +342,14 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
 
   /** Closes the connection after everything that was sent. Nothing is sent afterwards. */
   close(code: number, reason: string): void {
+    this.#flusher.beforeWrite();
     this.catchUp();
     this.#releaseBacklog();
+    if (typeof this.#state === "object") {
+      this.#state.close = { code, reason };
+      return;
+    }
+
     // Also into a full sink, which sends the close frame after its queue.
     while (this.#pending !== undefined) this.#writeToSink(this.#dequeue(this.#pending));
 
@@ -329,7 +359,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
 
   /** Drops the waiting frames: the connection is closed, or the client reads too slowly. */
   discard(): void {
-    this.#isEnded = true;
+    this.#state = "ended";
     this.#backlog = undefined;
     this.#pending = undefined;
     this.#pendingBytes = 0;

@@ -1,0 +1,255 @@
+/** A node that wakes from a freeze does nothing for a token that was revoked meanwhile, and loses nothing of other clients. */
+
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import {
+  channel,
+  createEndpoint,
+  type Endpoint,
+  memoryStore,
+  type RoomStore,
+  type Store,
+  socket,
+} from "../../src/index.js";
+import { silentLogger } from "../../src/system/logger.js";
+import { jsonToken, jsonVerifier } from "../support/auth/json-tokens.js";
+import {
+  nextJson,
+  openLongPoll,
+  openWire,
+  sendJson,
+  type WireClient,
+} from "../support/clients/wire-client.js";
+import { FakeCluster } from "../support/engines/fake-cluster.js";
+import { FakeClock } from "../support/fake-clock.js";
+import { speedUpTime } from "../support/fast-time.js";
+import { ask } from "../support/http.js";
+import { lasting } from "../support/lasting.js";
+import { deferred, until } from "../support/wait.js";
+
+const tokenOf = (sub: string) => jsonToken({ sub, jti: sub, iat: Date.now() / 1_000 - 60 });
+
+/** Two nodes in this process. The first one is cut off from the engine and the store, and then sees time leap. */
+async function setUp(place: "the store" | "another node") {
+  speedUpTime(5);
+
+  const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
+  const records = await memoryStore().rooms({ clock: new FakeClock(), logger: silentLogger, logMs: 1_000 });
+  const control = { beforeRequest: (): unknown => undefined };
+
+  function storeOf(beforeRequest: () => unknown): Store {
+    const send = async <Result>(request: () => Promise<Result>) => {
+      await beforeRequest();
+      return request();
+    };
+    const connection: RoomStore = {
+      identity: "own",
+      read: (key) => send(() => records.read(key)),
+      tags: (keys) => send(() => records.tags(keys)),
+      log: (key, after) => send(() => records.log(key, after)),
+      due: (from, to, limit) => send(() => records.due(from, to, limit)),
+      write: (write) => send(() => records.write(write)),
+      remove: (key, tag) => send(() => records.remove(key, tag)),
+      close: async () => {},
+    };
+    return { name: "own", rooms: async () => connection };
+  }
+
+  const done: string[] = [];
+  const chat = channel<Record<string, object>, { name: string }>()
+    .join((ch) => void done.push(`${ch.assigns.name} joins ${ch.topic}`))
+    .on("post", (ch) => ({ count: done.push(`${ch.assigns.name} posts`) }));
+  const users = socket({
+    auth: { verifier: jsonVerifier, param: "token" },
+    connect({ token }) {
+      done.push(`${token.subject} connects`);
+      return { name: String(token.subject) };
+    },
+    id: ({ assigns }) => `user:${assigns.name}`,
+  }).channel("chat:*", chat);
+
+  async function start(name: string, store: Store) {
+    const endpoint = createEndpoint({
+      name,
+      pubsub: cluster.createAdapter(),
+      store: place === "the store" ? store : memoryStore(),
+      sockets: { "/socket": { socket: users, longpoll: true } },
+      api: {
+        async authorize(bearer) {
+          const checked = await jsonVerifier.verify(bearer);
+          return checked.ok ? { token: checked.token, actions: ["nodes"], topics: [] } : undefined;
+        },
+      },
+      secretKeyBase: "a secret that all nodes share",
+      logger: false,
+    });
+    onTestFinished(() => endpoint.stop());
+    return { endpoint: endpoint as Endpoint, ...(await endpoint.listen({ port: 0, host: "127.0.0.1" })) };
+  }
+
+  const frozen = await start(
+    "frozen@test",
+    storeOf(() => control.beforeRequest()),
+  );
+  const other = await start(
+    "other@test",
+    storeOf(() => undefined),
+  );
+
+  async function connect(sub: string, transport: string) {
+    const open = transport === "websocket" ? openWire : openLongPoll;
+    const token = encodeURIComponent(tokenOf(sub));
+    const client = await open(frozen.port, `/socket/${transport}?vsn=2.0.0&token=${token}`);
+    onTestFinished(() => client.close());
+    return client;
+  }
+
+  const leap = () => vi.setSystemTime(Date.now() + 5_000);
+
+  return {
+    ...frozen,
+    done,
+    control,
+    connect,
+    leap,
+    async join(sub: string, transport: string) {
+      const client = await connect(sub, transport);
+      await sendJson(client, ["1", "1", "chat:1", "phx_join", {}]);
+      await nextJson(client);
+      return client;
+    },
+    async revokeDuringFreeze(tokenId: string) {
+      cluster.cutOff(["frozen@test"], false);
+      const woken = deferred();
+      control.beforeRequest = () => woken.promise.then(() => lasting(20));
+      await other.endpoint.revokeAndWait({ tokenId });
+
+      done.length = 0;
+      leap();
+      woken.resolve();
+      if (place === "another node") void lasting(20).then(() => cluster.heal());
+    },
+  };
+}
+
+/** The events that a client has received by its close. */
+async function eventsUntilClose(client: WireClient) {
+  const events = [];
+  for (let count = 0; count < 10; count++) {
+    const message = await nextJson(client).catch(() => undefined);
+    if (!Array.isArray(message)) break;
+    events.push(message[3]);
+  }
+  return events;
+}
+
+describe.each(["the store", "another node"] as const)(
+  "a revocation that a frozen node finds in %s",
+  (place) => {
+    describe.each(["websocket", "longpoll"])("over %s", (transport) => {
+      it.each([
+        ["a push", ["1", "2", "chat:1", "post", {}], "omar posts"],
+        ["a join", ["2", "2", "chat:2", "phx_join", {}], "omar joins chat:2"],
+      ])("stops %s", async (_what, message, ofOmar) => {
+        const node = await setUp(place);
+        const [ada, omar] = [await node.join("ada", transport), await node.join("omar", transport)];
+
+        await node.revokeDuringFreeze("ada");
+        await Promise.all([sendJson(ada, message), sendJson(omar, message)]);
+
+        expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
+        await until(() => ada.closing, "the connection is closed");
+        expect(node.done).toEqual([ofOmar]);
+      });
+
+      it.each([
+        ["a broadcast", 10, false],
+        ["a large broadcast", 200_000, false],
+        ["a broadcast before a disconnect", 10, true],
+      ])("withholds %s", async (_what, length, disconnects) => {
+        const node = await setUp(place);
+        const [ada, omar] = [await node.join("ada", transport), await node.join("omar", transport)];
+
+        await node.revokeDuringFreeze("ada");
+        void node.endpoint.broadcast("chat:1", "first", { text: "x".repeat(length) });
+        void node.endpoint.broadcast("chat:1", "second", {});
+        if (disconnects) node.endpoint.disconnect("user:ada");
+
+        expect([await nextJson(omar), await nextJson(omar)]).toMatchObject([{ 3: "first" }, { 3: "second" }]);
+        expect(await eventsUntilClose(ada)).toEqual([]);
+      });
+
+      it("refuses a handshake", async () => {
+        const node = await setUp(place);
+
+        await node.revokeDuringFreeze("ada");
+        await Promise.allSettled([node.connect("ada", transport), node.connect("omar", transport)]);
+
+        expect(node.done).toEqual(["omar connects"]);
+      });
+    });
+
+    it("stops the last push of a client that has left", async () => {
+      const node = await setUp(place);
+      const clients = [await node.join("ada", "websocket"), await node.join("omar", "websocket")];
+
+      await node.revokeDuringFreeze("ada");
+      for (const client of clients) await sendJson(client, ["1", "2", "chat:1", "post", {}]);
+      await lasting(10);
+      for (const client of clients) client.close();
+
+      await until(() => node.done.includes("omar posts"), "the push has run");
+      expect(node.done).toEqual(["omar posts"]);
+    });
+
+    it("refuses a request", async () => {
+      const node = await setUp(place);
+      const request = (sub: string) =>
+        ask(node.port, "/api/nodes", { headers: { authorization: `Bearer ${tokenOf(sub)}` } });
+
+      await node.revokeDuringFreeze("ada");
+
+      expect(await Promise.all([request("ada"), request("omar")])).toMatchObject([
+        { status: 401 },
+        { status: 200 },
+      ]);
+    });
+  },
+);
+
+it.each([
+  ["never answers", () => new Promise(() => {})],
+  ["fails", () => Promise.reject(new Error("away"))],
+])("a node that wakes goes on serving if its store %s", async (_how, beforeRequest) => {
+  const node = await setUp("the store");
+  const omar = await node.join("omar", "websocket");
+
+  node.control.beforeRequest = beforeRequest;
+  node.leap();
+  await sendJson(omar, ["1", "2", "chat:1", "post", {}]);
+
+  expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
+});
+
+it("a node that freezes during every read of its store goes on serving", async () => {
+  const node = await setUp("the store");
+  const omar = await node.join("omar", "websocket");
+
+  node.control.beforeRequest = () => lasting(1).then(node.leap);
+  node.leap();
+  await sendJson(omar, ["1", "2", "chat:1", "post", {}]);
+
+  expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
+});
+
+it("a node reads again if the store's connection has broken during the freeze", async () => {
+  const node = await setUp("the store");
+  const ada = await node.join("ada", "websocket");
+
+  await node.revokeDuringFreeze("ada");
+  const failures = [new Error("connection reset")];
+  node.control.beforeRequest = () => failures.length > 0 && Promise.reject(failures.pop());
+  await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
+
+  await until(() => ada.closing, "the connection is closed");
+  expect(node.done).toEqual([]);
+});
