@@ -23,6 +23,7 @@ import { channel, error, socket } from "../../src/index.js";
 import * as hooks from "../../src/react.js";
 import * as composables from "../../src/vue.js";
 import { openReactPage } from "../support/browser/react-page.js";
+import { mountSvelte } from "../support/browser/svelte-page.js";
 import { useEndpoints } from "../support/channels/endpoints.js";
 import { until } from "../support/wait.js";
 
@@ -806,4 +807,71 @@ it("a binding that follows another one joins with its own params", async () => {
   expect(await a?.push("save", { team: "a" })).toBe("a");
   stop?.();
   expect(await b?.push("save", { team: "b" })).toBe("b");
+});
+
+describe("Svelte", () => {
+  /** The outro lasts until the test finishes its animations. */
+  const app = (params: string, hasSibling: boolean) => `<script>
+    import { onDestroy, onMount } from "svelte";
+    import { useChannel } from "simurgh/svelte";
+
+    const { site, role = "app", team } = $props();
+    let shownTeam = $state("acme");
+    if (role === "app") site.show = (next) => (shownTeam = next);
+
+    const channel = useChannel(site.client, role === "app" ? null : "chat", ${params});
+    if (role === "page") {
+      const ownTeam = team;
+      const save = () => site.outcomeOf(channel.push("save", { team: ownTeam }));
+      site.pages[ownTeam] = { save };
+      onMount(() => void save());
+      onDestroy(() => void (site.pages[ownTeam].last = save()));
+    }
+
+    function outro(node) {
+      node.animate = () => site.animations[site.animations.push({ cancel() {} }) - 1];
+      return { duration: 300 };
+    }
+  </script>
+
+  {#if role === "app"}
+    {#if ${hasSibling} && shownTeam === "acme"}<svelte:self {site} role="sibling" team={shownTeam} />{/if}
+    {#key shownTeam}<div out:outro><svelte:self {site} role="page" team={shownTeam} /></div>{/key}
+  {:else if role === "page"}[{$channel.reply?.team}]{/if}`;
+
+  interface Page {
+    save(): Promise<unknown>;
+    readonly last?: Promise<unknown>;
+  }
+
+  it.each([
+    ["() => ({ team })", false],
+    ["() => ({ team })", true],
+    ["{ team }", false],
+    ["{ team }", true],
+  ])(
+    "a page with the params %s keeps its team during its outro (after a sibling: %s)",
+    async (params, hasSibling) => {
+      const { client, strayRuns } = await openServer();
+      const pages: Record<string, Page> = {};
+      const animations: { onfinish?(): void }[] = [];
+      const site = { client, outcomeOf, pages, animations, show: (_team: string) => {} };
+
+      const page = await mountSvelte(app(params, hasSibling), { site });
+      await until(() => page.text.includes("[acme]"), "the first page has joined");
+
+      site.show("globex");
+      await until(() => pages.globex, "the next page is mounted");
+      expect([await pages.acme?.save(), await pages.globex?.save()]).toEqual(["acme", "params changed"]);
+
+      await until(() => {
+        animations.shift()?.onfinish?.();
+        return page.text.trim() === "[globex]";
+      }, "the next page has the join");
+      await pages.acme?.last;
+
+      expect(await pages.globex?.save()).toBe("globex");
+      expect(strayRuns()).toEqual([]);
+    },
+  );
 });

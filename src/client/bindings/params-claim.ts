@@ -125,7 +125,8 @@ export class ParamsClaim {
 
   /** Decides for a component that has been handed the join. Its params may have followed a page change since it has agreed. */
   decideAsHeir(): Verdict {
-    return this.#record(this.#fitsJoin || isPinned(this.#lease.topic) ? "share" : "replace");
+    const { topic, visibility } = this.#lease;
+    return this.#record(this.#fitsJoin || isPinned(topic) || visibility.mayBeLeaving ? "share" : "replace");
   }
 
   #record(verdict: Verdict): Verdict {
@@ -152,11 +153,18 @@ export class ParamsClaim {
       joined: JSON.parse(key),
       wanted,
       hasOwner: owner !== undefined || isPinned(topic),
-      // A plain channel with the same params as a component has left no source of its own.
-      ofOwner: () => (this.#owner && isPinned(topic) ? undefined : read(topic.params.source.make)),
+      ofOwner: () => this.#paramsOfOwner(topic, key),
       mayMoveOthers: () => lease.isPresent || !this.#hasCompany,
       hasLeftovers: () => topic.stays.size > 0 || lease.others.some(({ isGone }) => isGone),
     });
+  }
+
+  #paramsOfOwner(topic: Topic, key: string): Params | undefined {
+    const { ownerLease } = this;
+    // A plain channel with the same params as a component has left no source of its own.
+    if (ownerLease && isPinned(topic)) return undefined;
+
+    return ownerLease?.visibility.mayBeLeaving ? JSON.parse(key) : read(topic.params.source.make);
   }
 
   /** The given params, if `rejoin` has overridden some. */

@@ -13,6 +13,8 @@ export class Visibility {
   isConcealed: boolean;
   /** Whose page it was when it left the screen. */
   lastOwner: Owner | undefined;
+  /** As in Svelte, which doesn't tell when an outro begins. The component's params may then be those of the next page. */
+  mayBeLeaving = false;
 
   /** As in React, which reveals a component in the turn of its mount, and subscribes in a later one. */
   readonly subscribesLater: boolean;

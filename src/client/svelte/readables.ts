@@ -45,7 +45,12 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   topic: Source<Topic | null | undefined>,
   ...[params, options]: WithOptions<RejoinArguments<TypesAt<App, Topic>>, TypesAt<App, Topic>>
 ): BoundChannel<TypesAt<App, Topic>> {
-  const bindingOf = bindingsByTopic(client, () => params, options, untrack);
+  const createBinding = bindingsByTopic(client, () => params, options, untrack);
+  const bindingOf = (name: string | null | undefined): UntypedChannelBinding => {
+    const binding = createBinding(name);
+    if (binding.lease) binding.lease.visibility.mayBeLeaving = true;
+    return binding;
+  };
   const topics = toReadable(topic);
   const current = derived(topics, bindingOf);
   // The store of a function changes only with the next effects. A push before them must not go to the previous topic.

@@ -5,7 +5,16 @@ import { onTestFinished } from "vitest";
 import { root } from "../package/installed-package.js";
 
 /** The globals of a browser that Svelte uses. Only the page sees them, because other tests share this process. */
-const globals = ["window", "document", "navigator", "Node", "Element", "Text", "Comment"] as const;
+const globals = [
+  "window",
+  "document",
+  "navigator",
+  "Node",
+  "Element",
+  "Text",
+  "Comment",
+  "CustomEvent",
+] as const;
 
 /** Compiles a component of Svelte, and mounts it without a browser until the test ends. */
 export async function mountSvelte(source: string, props: object): Promise<{ readonly text: string }> {
