@@ -18,11 +18,16 @@ const LISTEN = { stepMs: 100, stepsMin: 10, stepsMax: 50 };
 /** A node that is gone without a word may only have stalled. */
 const LOST_MS_MAX = 60_000;
 
+/** The names that a node remembers, and that fit into one notice. */
+const OTHER_SUBJECTS = { knownMax: 10_000, toldMax: 1_000 };
+
 interface Notice {
   readonly node: string;
   /** Undefined: the node has no entrances. */
   readonly gaps: Gaps | undefined;
   readonly wantsAnswer: boolean;
+  /** Those that the node has met since its last notice. */
+  readonly otherSubjects: readonly string[] | undefined;
 }
 
 /** What the entrances of other nodes cannot apply. A worker has no entrances itself, and another node may have met other tokens. */
@@ -32,6 +37,9 @@ export class PeerGaps implements Subscriber {
   readonly #ownGaps: () => Gaps | undefined;
   /** `atMs`: when the node was last heard, or lost. Monotonic. */
   readonly #byNode = new Map<string, { readonly gaps: Gaps | undefined; atMs: number }>();
+  /** The revoked names that a socket's `user` function has returned for a token with another subject. Not stored, so that a fix ends it. */
+  readonly #otherSubjects = new Set<string>();
+  readonly #untold = new Set<string>();
   #state: "idle" | "started" | "stopped" = "idle";
   /** Monotonic. */
   #askedAtMs = Number.POSITIVE_INFINITY;
@@ -102,9 +110,27 @@ export class PeerGaps implements Subscriber {
     this.#due.wantsAnswer ||= wantsAnswer;
   }
 
+  hasOtherSubject(user: string): boolean {
+    return this.#otherSubjects.has(user);
+  }
+
+  tellOtherSubject(user: string): void {
+    this.#addOtherSubject(user);
+    if (this.#untold.size < OTHER_SUBJECTS.toldMax) this.#untold.add(user);
+    this.tell();
+  }
+
+  #addOtherSubject(user: string): void {
+    this.#otherSubjects.add(user);
+
+    const [oldest = ""] = this.#otherSubjects;
+    if (this.#otherSubjects.size > OTHER_SUBJECTS.knownMax) this.#otherSubjects.delete(oldest);
+  }
+
   receive({ payload }: { readonly payload: unknown }): void {
     // Only nodes can publish on this topic.
-    const { node, gaps, wantsAnswer } = payload as Notice;
+    const { node, gaps, wantsAnswer, otherSubjects = [] } = payload as Notice;
+    for (const user of otherSubjects) this.#addOtherSubject(user);
     this.#byNode.set(node, { gaps, atMs: this.#clock.monotonic() });
     if (wantsAnswer) this.tell();
   }
@@ -137,7 +163,10 @@ export class PeerGaps implements Subscriber {
   #send(wantsAnswer: boolean): void {
     if (this.#state !== "started") return;
 
-    const notice: Notice = { node: this.#pubsub.nodeName, gaps: this.#ownGaps(), wantsAnswer };
+    const otherSubjects = this.#untold.size > 0 ? [...this.#untold] : undefined;
+    this.#untold.clear();
+
+    const notice: Notice = { node: this.#pubsub.nodeName, gaps: this.#ownGaps(), wantsAnswer, otherSubjects };
     this.#pubsub.sendToOthers(TOPIC, "gaps", notice);
   }
 }

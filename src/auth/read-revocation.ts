@@ -13,6 +13,8 @@ const ISSUER_BEHIND_MS = 200;
 export interface ReadRevocation extends Revocations {
   /** Tokens whose issue time is in whole seconds are valid again from this time. */
   readonly validFromMs: number;
+  /** Set if it names a user. */
+  readonly user?: string | undefined;
 }
 
 /** Reads the argument of `revoke`. Throws `revocation_invalid`. */
@@ -34,7 +36,9 @@ export function readRevocation(revocation: Revocation, nowMs: number): ReadRevoc
   const validFromMs = kind === "token" ? 0 : validFromMsOf(timeS);
   if (kind === undefined) return { everyoneBeforeS: timeS, entries: [], validFromMs };
 
-  return { everyoneBeforeS: 0, entries: [revocationEntry(kind, checkName(names[kind]), timeS)], validFromMs };
+  const name = checkName(names[kind]);
+  const entries = [revocationEntry(kind, name, timeS)];
+  return { everyoneBeforeS: 0, entries, validFromMs, user: kind === "user" ? name : undefined };
 }
 
 /** When an issuer that writes whole seconds has left a revoked time behind, even if its clock is a little slow. */

@@ -84,11 +84,6 @@ export function fingerprintKey({ fingerprint }: Revocable, path = ""): string {
 /** The key of all tokens whose user no entrance can name. */
 export const UNNAMED_KEY = `${FINGERPRINT}unnamed`;
 
-/** Revokes nothing. It has the time of a user's revocation that has met a token with another subject. */
-export function otherSubjectKey(userKey: string): string {
-  return FINGERPRINT + userKey;
-}
-
 export function isApplicationKey(kind: (typeof revocationKinds)[number], key: string): boolean {
   return key.startsWith(`${kind}:`) && !key.startsWith(FINGERPRINT);
 }
@@ -212,13 +207,8 @@ export class RevocationTable {
     return this.#covers(UNNAMED_KEY, token);
   }
 
-  /** 0: there is no such entry. */
-  timeOf(key: string): number {
-    return this.#entries.get(key) ?? 0;
-  }
-
   #covers(key: string, token: Revocable): boolean {
-    return issueTimeOf(token) < this.timeOf(key);
+    return issueTimeOf(token) < (this.#entries.get(key) ?? 0);
   }
 
   #dropUntil(second: number): void {

@@ -6,13 +6,13 @@ import type { Logger } from "../shared/logger.js";
 import { pause } from "../shared/pause.js";
 import type { Revocation } from "./auth-options.js";
 import { type Entrance, Entrances, type GapKind, kindsOf } from "./entrances.js";
+import { FROZEN_MS } from "./freeze-watch.js";
 import { PeerGaps } from "./peer-gaps.js";
 import { type ReadRevocation, readRevocation } from "./read-revocation.js";
 import {
   allBuckets,
   fingerprintKey,
   isApplicationKey,
-  otherSubjectKey,
   type Revocable,
   type RevocationEntry,
   type Revocations,
@@ -27,8 +27,8 @@ const SMALL_LEAD_MS_MAX = 1_000;
 /** An issuer may round its time up to a whole second. */
 const ISSUE_ROUNDING_S = 1;
 
-/** Within this time, a node has closed the connections that a revocation ends, and has told the others what it found. */
-const CLOSING_MS = 300;
+/** By then, a node has closed the connections that a revocation ends, or it will notice that it was frozen. */
+const CLOSING_MS = FROZEN_MS + 200;
 
 const OTHER_SUBJECT =
   "a socket's user function returns the revoked name for a token with another sub, so other entrances may accept that user's tokens. If you meant this user, revoke their sub. If not, give that function's results a prefix";
@@ -77,7 +77,7 @@ export class SignOuts {
   undecidedCount = 0;
   readonly #auth: NodeRevocations;
   readonly #context: SignOutContext;
-  /** What `#addAndShare` has added, and the other nodes don't have yet. */
+  /** What `#passOn` has added, and the other nodes don't have yet. */
   readonly #unshared: RevocationEntry[] = [];
   /** The latest time of the users' sign-outs that wait for `#revokeUnnamed`. 0: none waits. */
   #unnamedBeforeS = 0;
@@ -103,7 +103,7 @@ export class SignOuts {
     return missed;
   }
 
-  /** Like `revoke`. Resolves when the revocation is stored and a new token is valid. It is never an unhandled rejection. */
+  /** Like `revoke`. Resolves when the revocation is stored and in effect, and a new token is valid. It is never an unhandled rejection. */
   revokeAndWait(revocation: Revocation): Promise<void> {
     const read = this.#read(revocation);
 
@@ -137,12 +137,9 @@ export class SignOuts {
   }
 
   /** The node that has met such a token has reported it. */
-  #otherSubjectOf({ entries }: Revocations): SimurghError | undefined {
-    const { revocations } = this.#auth;
-    const hasMetOne = entries.some(
-      ({ key, issuedBeforeS }) => revocations.timeOf(otherSubjectKey(key)) >= issuedBeforeS,
-    );
-    return hasMetOne ? new SimurghError("revocation_incomplete", OTHER_SUBJECT) : undefined;
+  #otherSubjectOf({ user }: ReadRevocation): SimurghError | undefined {
+    if (user === undefined || !this.peerGaps.hasOtherSubject(user)) return undefined;
+    return new SimurghError("revocation_incomplete", OTHER_SUBJECT);
   }
 
   /** Resolves with the error that it has reported, if another node can't apply a revocation. Rejects if the store fails. */
@@ -259,9 +256,8 @@ export class SignOuts {
 
   /** The application may have meant this client, so it's refused. But only a subject names a user at every entrance. */
   #reportOtherSubject(user: string, path: string): void {
-    const key = `user:${user}`;
-    const entry = { key: otherSubjectKey(key), issuedBeforeS: this.#auth.revocations.timeOf(key) };
-    if (this.#addAndShare([entry])) this.#reportGap([`at ${path}, ${OTHER_SUBJECT}`]);
+    if (!this.peerGaps.hasOtherSubject(user)) this.#reportGap([`at ${path}, ${OTHER_SUBJECT}`]);
+    this.peerGaps.tellOtherSubject(user);
   }
 
   /** Only a token's own socket knows its names, so the other entrances must learn of the token itself. */
@@ -283,17 +279,11 @@ export class SignOuts {
       key,
       issuedBeforeS,
     }));
-    this.#addAndShare(entries);
-  }
-
-  /** Returns false if the node had these entries. */
-  #addAndShare(entries: readonly RevocationEntry[]): boolean {
-    if (!this.#auth.add({ everyoneBeforeS: 0, entries })) return false;
+    if (!this.#auth.add({ everyoneBeforeS: 0, entries })) return;
 
     // One sweep can find thousands.
     if (this.#unshared.length === 0) this.#context.clock.after(0, this.#shareUnshared);
     this.#unshared.push(...entries);
-    return true;
   }
 
   readonly #shareUnshared = (): void =>

@@ -54,6 +54,8 @@ export interface UserCaller extends Rights {
   /** The subject of the token, or without one the token itself. */
   readonly user: string;
   readonly limiter: UserLimiter;
+  /** False once the token has expired or been revoked. */
+  isStillValid(): Promise<boolean>;
   /** How far back the user may read the history of a topic. Undefined: all of it. */
   historyLimit(topic: string): MaybePromise<string | undefined>;
 }

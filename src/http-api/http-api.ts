@@ -85,6 +85,9 @@ export function httpApi(
     if (caller.kind === "user") caller.limiter.chargeRequest(body?.length ?? bytesMax);
     if (body === undefined) throw tooLarge(`the body is limited to ${bytesMax} bytes`);
 
+    // An upload can take many seconds.
+    if (caller.kind === "user" && !(await caller.isStillValid())) throw unauthorized();
+
     const [name = "", ...segments] = splitPath(path).map(decodeUrlPart);
     const action = actionNamed(name);
     if (action === undefined) throw notFound(unknownPathHint);
@@ -93,8 +96,9 @@ export function httpApi(
     if (!core.serving) throw notReady();
 
     const { headers } = request;
+    let response: HttpAnswer;
     try {
-      return await handle({
+      response = await handle({
         core,
         idempotencyKeys,
         caller,
@@ -108,6 +112,11 @@ export function httpApi(
       // The endpoint has refused what the request contains.
       throw cause instanceof SimurghError ? new ApiFailure(400, cause.code, cause.message) : cause;
     }
+
+    // A slow read may include what was sent after a sign-out.
+    const isUsersRead = caller.kind === "user" && request.method === "GET";
+    if (isUsersRead && !(await caller.isStillValid())) throw unauthorized();
+    return response;
   }
 
   return (request) =>

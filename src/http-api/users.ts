@@ -1,5 +1,5 @@
 import type { VerifiedToken } from "../auth/token.js";
-import { isToken, liveToken, type Verifying } from "../auth/token-life.js";
+import { isToken, liveToken } from "../auth/token-life.js";
 import { matchesForUser } from "../auth/user-patterns.js";
 import { isServerEvent } from "../channels/reserved-events.js";
 import type { EndpointCore } from "../endpoint/endpoint.js";
@@ -74,7 +74,11 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
     const isAnonymous = rights.anonymous === true;
     const token = isToken(rights.token) ? rights.token : tokenInBearer(secret, isAnonymous);
     const verifying = { text: secret, sinceMs, nowMs: core.auth.clock.now() };
-    const refusal = token && refusalOf(core, token, verifying, isAnonymous && !token.subject);
+    const life = token && liveToken(token, verifying, core.auth.lifetimeMaxS);
+    const findRefusal = () => life && refusalOf(core, life, isAnonymous && !token.subject);
+
+    core.auth.signOuts.checkIssueTime(token?.issuedAtS);
+    const refusal = findRefusal();
     if (refusal !== undefined) {
       core.logger.warn("http api refused a token", refusal);
       return undefined;
@@ -104,6 +108,10 @@ export function userFinder(core: EndpointCore, authorize: Authorize, limiters: U
       user,
       limiter,
       actions,
+      async isStillValid() {
+        await core.auth.freezes.whenCaughtUp();
+        return findRefusal() === undefined;
+      },
       allowsTopic: (topic) => ask(() => allowsTopic(topic), topic),
       allowsEvent: (event, topic) => ask(() => allowsEvent(event, topic), topic, event),
       historyLimit: (topic) => ask(() => rights.limitHistory?.(topic), topic),
@@ -120,11 +128,10 @@ function tokenInBearer(bearer: string, isAnonymous: boolean): TokenFacts | undef
 }
 
 /** The sign-out of one user of a public key must not revoke the key, so it isn't checked as a token that a socket has seen. */
-function refusalOf({ auth }: EndpointCore, token: TokenFacts, verifying: Verifying, isPublic: boolean) {
-  const life = liveToken(token, verifying, auth.lifetimeMaxS);
+function refusalOf({ auth }: EndpointCore, life: ReturnType<typeof liveToken>, isPublic: boolean) {
   if ("reason" in life) return life;
+  if (life.expiresAtS * 1_000 <= auth.clock.now()) return { reason: "expired" };
 
-  auth.signOuts.checkIssueTime(token.issuedAtS);
   return auth.signOuts.isRevoked(life, isPublic ? undefined : API) ? { reason: "revoked" } : undefined;
 }
 

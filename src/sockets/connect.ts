@@ -67,7 +67,13 @@ export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise
       if (watch !== undefined) setImmediate(() => mount.disconnects.unwatch(watch));
     };
 
-    const decision = decideOrCrash(mount, handshake, watch);
+    let decision: MaybePromise<ConnectDecision>;
+    try {
+      decision = decideConnect(mount, handshake, watch);
+    } catch (cause) {
+      decision = crashed(mount, cause);
+    }
+
     if (isPromise(decision)) {
       return inTime(mount, handshake, decision)
         .then((made) => counted(mount, handshake, made))
@@ -77,19 +83,6 @@ export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise
     release();
     return counted(mount, handshake, decision);
   });
-}
-
-function decideOrCrash(
-  mount: Mount,
-  handshake: Handshake,
-  watch: number | undefined,
-): MaybePromise<ConnectDecision> {
-  const decide = (): MaybePromise<ConnectDecision> => decideConnect(mount, handshake, watch);
-  try {
-    return watch === undefined ? decide() : mount.disconnects.runAs(watch, decide);
-  } catch (cause) {
-    return crashed(mount, cause);
-  }
 }
 
 function crashed({ logger, path }: Mount, cause: unknown): ConnectDecision {
@@ -150,11 +143,12 @@ function applyDisconnects(
     if (session.ended || !disconnects.has(id, since)) return;
 
     const fix =
-      "if connect causes this each time, call endpoint.disconnect in connect itself, or disconnect at the sign-in";
+      "if connect closes the user's older connections, call endpoint.disconnect before its first await, or at the sign-in";
     logger.warn("client was disconnected while it was connecting, so it connects again", { path, fix });
     session.close(closeCodes.goingAway, "disconnect");
   };
 
+  // The session has subscribed. This only asks whether the other nodes know that.
   const announced = pubsub.subscribe(id, session);
   closeIfDisconnected(watch);
   if (announced === undefined) return;

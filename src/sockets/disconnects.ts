@@ -1,4 +1,3 @@
-import { AsyncLocalStorage } from "node:async_hooks";
 import type { Broadcast } from "../channels/delivery/broadcast.js";
 import type { DisconnectWatcher, PubSub, Subscriber } from "../channels/delivery/pubsub.js";
 
@@ -25,7 +24,8 @@ export class Disconnects implements DisconnectWatcher, Subscriber {
   /** Both have the oldest first. */
   readonly #watches = new Set<number>();
   readonly #latestById = new Map<string, Latest>();
-  readonly #sender = new AsyncLocalStorage<number>();
+  /** The watch whose `connect` is on the stack. */
+  #sender: number | undefined = undefined;
 
   constructor(pubsub: PubSub) {
     this.#pubsub = pubsub;
@@ -48,7 +48,7 @@ export class Disconnects implements DisconnectWatcher, Subscriber {
   note(id: string): void {
     if (this.#watches.size === 0) return;
 
-    const sender = this.#sender.getStore();
+    const sender = this.#sender;
     const otherTime = this.#timeOf(id, sender);
     this.#latestById.delete(id);
     this.#latestById.set(id, { time: ++this.#lastTime, sender, otherTime });
@@ -60,9 +60,17 @@ export class Disconnects implements DisconnectWatcher, Subscriber {
     return this.#lastTime;
   }
 
-  /** Runs a handshake. Its own disconnects don't count for it, because `connect` may close the user's older connections. */
-  runAs<Result>(watch: number, decide: () => Result): Result {
-    return this.#sender.run(watch, decide);
+  /**
+   * Calls `connect`, which may close the user's older connections. What it sends before its first `await` doesn't count for this watch.
+   * Later, nothing tells its disconnects from others: an async context also passes to other callers' work, as in a queue.
+   */
+  callAs<Result>(watch: number | undefined, connect: () => Result): Result {
+    this.#sender = watch;
+    try {
+      return connect();
+    } finally {
+      this.#sender = undefined;
+    }
   }
 
   /** Whether the id was disconnected since the watch began. */
@@ -80,8 +88,6 @@ export class Disconnects implements DisconnectWatcher, Subscriber {
 
   unwatch(watch: number): void {
     this.#watches.delete(watch);
-    // Before Node 24, an enabled context slows down every promise of the process.
-    if (this.#watches.size === 0) this.#sender.disable();
     if (this.#latestById.size === 0) return;
 
     const [oldest = Number.POSITIVE_INFINITY] = this.#watches;

@@ -11,6 +11,7 @@ import {
   socket,
 } from "../../src/index.js";
 import { silentLogger } from "../../src/system/logger.js";
+import { connect } from "../../src/testing/index.js";
 import { jsonToken, jsonVerifier } from "../support/auth/json-tokens.js";
 import {
   nextJson,
@@ -239,6 +240,28 @@ it("a node that freezes during every read of its store goes on serving", async (
   await sendJson(omar, ["1", "2", "chat:1", "post", {}]);
 
   expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
+});
+
+it("a test's clock may leap after the endpoint has started", async () => {
+  const cluster = new FakeCluster(new FakeClock());
+  const users = socket({ auth: { verifier: jsonVerifier, param: "token" } }).channel(
+    "chat",
+    channel().join(),
+  );
+  const endpoint = createEndpoint({
+    sockets: { "/socket": users },
+    pubsub: cluster.createAdapter(),
+    logger: false,
+  });
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  await endpoint.start();
+  const chat = (await connect(endpoint, { params: { token: tokenOf("ada") } })).channel("chat");
+
+  vi.setSystemTime(Date.now() + 60_000);
+
+  expect(await chat.join()).toEqual({});
+  await endpoint.stop();
 });
 
 it("a node reads again if the store's connection has broken during the freeze", async () => {

@@ -5,6 +5,7 @@ import { channel, createEndpoint, type Endpoint, type PubSubAdapter, socket } fr
 import { createPublisher } from "../../src/publisher.js";
 import { jsonToken, jsonVerifier } from "../support/auth/json-tokens.js";
 import type { AnyEvents } from "../support/channels/any-events.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import { nextJson, openLongPoll, openWire, sendJson } from "../support/clients/wire-client.js";
 import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
@@ -46,13 +47,14 @@ async function start(cluster: FakeCluster, name: string) {
     id: ({ assigns }) => `user:${assigns.name}`,
   });
 
+  const logger = new MemoryLogger();
   const endpoint = createEndpoint({
     name,
     pubsub,
     sockets: { "/socket": { socket: users, longpoll: true }, "/admin": socket().channel("user:*", room) },
     api: { keys: [KEY] },
     secretKeyBase: "a secret that all nodes share",
-    logger: false,
+    logger,
   });
   onTestFinished(() => endpoint.stop());
   const { port } = await endpoint.listen({ port: 0, host: "127.0.0.1" });
@@ -84,7 +86,7 @@ async function start(cluster: FakeCluster, name: string) {
     return { reached: reached.promise, resume: resumed.resolve };
   }
 
-  return { endpoint: endpoint as Endpoint, port, publisher, during, isServed, pauseAt };
+  return { endpoint: endpoint as Endpoint, port, logger, publisher, during, isServed, pauseAt };
 }
 
 type Node = Awaited<ReturnType<typeof start>>;
@@ -158,37 +160,49 @@ it.each([0, 1, 2, 3, 5, 8, 13, 21])(
 );
 
 describe("a connect that disconnects the user's older connections", () => {
-  it.each(["at once", "after a query"])("keeps its own: %s", async (when) => {
+  it("keeps its own if it does that before its first await", async () => {
     const [own, other] = await startTwo();
     const token = encodeURIComponent(jsonToken({ sub: "ada" }));
     const older = await openWire(other.port, `/socket/websocket?vsn=2.0.0&token=${token}`);
 
-    own.during.connect = async () => {
-      if (when === "after a query") await fetch(`http://127.0.0.1:${other.port}/health`);
-      own.endpoint.disconnect("user:ada");
-    };
+    own.during.connect = () => own.endpoint.disconnect("user:ada");
 
     expect(await own.isServed("ada")).toBe(true);
     expect(await until(() => older.closing, "the older one is closed")).toMatchObject({ code: 1001 });
+    expect(own.logger.at("warn")).toEqual([]);
   });
 
-  it.each(["before", "after"])("is closed by another disconnect %s its own", async (order) => {
+  it("loses its own afterwards, when that may be someone else's work, and the log has the fix", async () => {
     const [own] = await startTwo();
-    const [reached, resumed] = [deferred(), deferred()];
-    own.during.connect = async () => {
-      if (order === "after") own.endpoint.disconnect("user:ada");
-      reached.resolve();
-      await resumed.promise;
-      if (order === "before") for (let n = 0; n < 3; n++) own.endpoint.disconnect("user:ada");
-    };
+    own.during.connect = () => Promise.resolve().then(() => own.endpoint.disconnect("user:ada"));
 
-    const served = own.isServed("ada");
-    await reached.promise;
-    own.endpoint.disconnect("user:ada");
-    resumed.resolve();
-
-    expect(await served).toBe(false);
+    expect(await own.isServed("ada")).toBe(false);
+    expect(own.logger.lines).toContainEqual(
+      expect.objectContaining({
+        fields: expect.objectContaining({ fix: expect.stringContaining("first await") }),
+      }),
+    );
   });
+
+  it.each<Step>(["verifier", "connect"])(
+    "is closed by another disconnect while its %s waits",
+    async (step) => {
+      const [own] = await startTwo();
+      const { reached, resume } = own.pauseAt(step);
+      const pause = own.during.connect;
+      own.during.connect = () => {
+        for (let count = 0; count < 3; count++) own.endpoint.disconnect("user:ada");
+        return pause?.();
+      };
+
+      const served = own.isServed("ada");
+      await reached;
+      own.endpoint.disconnect("user:ada");
+      resume();
+
+      expect(await served).toBe(false);
+    },
+  );
 });
 
 it("the clients in the id's topic receive the event once", async () => {

@@ -1,9 +1,11 @@
 /** A sign-out holds at every entrance and on every node, and ends nothing but the tokens that it names. */
 
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   channel,
   createEndpoint,
@@ -24,7 +26,8 @@ import { createPublisher } from "../../src/publisher.js";
 import { SimurghError, StoreUnreachableError } from "../../src/shared/errors.js";
 import { silentLogger } from "../../src/system/logger.js";
 import { type Claims, jsonToken, jsonVerifier, offeredAs } from "../support/auth/json-tokens.js";
-import { MemoryLogger } from "../support/channels/node.js";
+import type { AnyEvents } from "../support/channels/any-events.js";
+import { MemoryLogger, turn } from "../support/channels/node.js";
 import { askPoll, nextJson, openWire, sendJson } from "../support/clients/wire-client.js";
 import { FakeCluster } from "../support/engines/fake-cluster.js";
 import { FakeClock } from "../support/fake-clock.js";
@@ -602,13 +605,22 @@ describe("a user whom the socket's user function names, and whose token has anot
     );
   });
 
-  it("doesn't fail the later sign-outs of a user who has that name as the subject", async () => {
+  it("also fails a retry, when that client has gone", async () => {
     const node = await start({ namesUser: true });
     await node.connect(tokenOfAda());
-    await expect(node.endpoint.revokeAndWait({ user: "ada" })).rejects.toThrow("revocation_incomplete");
 
-    await node.endpoint.revokeAndWait({ user: "ada" });
-    expect(await node.statusOf(tokenOf({ name: "someone" }))).toBe(401);
+    for (const _attempt of ["first", "second"])
+      await expect(node.endpoint.revokeAndWait({ user: "ada" })).rejects.toThrow("revocation_incomplete");
+  });
+
+  it("doesn't crowd other users out", async () => {
+    const node = await start({ namesUser: true, auth: { revocationsMax: 10 } });
+    for (let n = 0; n < 6; n++) {
+      node.endpoint.revoke({ user: `name ${n}` });
+      expect(await node.entrances.websocket(tokenOf({ sub: String(n), name: `name ${n}` }))).toBe(401);
+    }
+
+    expect(await node.statusOf(tokenOf({ iat: nowS() - 60 }))).toBe(200);
   });
 
   it("can't renew with a token from before the sign-out", async () => {
@@ -649,6 +661,62 @@ it.each(["websocket", "api"] as const)("the log says if an issuer's clock is ahe
 
   await node.entrances[entrance](tokenOf({ iat: nowS() + 9 }));
   expect(warnings()).toHaveLength(1);
+});
+
+describe.each(["is revoked", "expires", "stays valid"])("a request whose token %s", (change) => {
+  async function setUp(limitHistory?: () => Promise<undefined>) {
+    speedUpTime(10);
+    const [authorized, chat] = [deferred(), channel<AnyEvents>().history("said").join()];
+    const node = await start({
+      sockets: { "/socket": socket({ auth: { verifier: jsonVerifier } }).channel("chat", chat) },
+      api: {
+        async authorize(bearer) {
+          const checked = await jsonVerifier.verify(bearer);
+          authorized.resolve();
+          const rights = { actions: ["broadcast", "history"], topics: ["chat"] } as const;
+          return checked.ok
+            ? { ...rights, token: checked.token, ...(limitHistory && { limitHistory }) }
+            : undefined;
+        },
+      },
+    });
+
+    const headers = {
+      authorization: `Bearer ${tokenOf({ exp: nowS() + 600 })}`,
+      "content-type": "application/json",
+    };
+    async function changeToken() {
+      await authorized.promise;
+      await turn();
+      if (change === "is revoked") await node.endpoint.revokeAndWait({ user: "ada" });
+      if (change === "expires") vi.setSystemTime(Date.now() + 601_000);
+    }
+    return { ...node, headers, changeToken };
+  }
+
+  it("while its body is on the way", async () => {
+    const { port, headers, changeToken } = await setUp();
+    const upload = request({ host: "127.0.0.1", port, method: "POST", path: "/api/broadcast", headers });
+    const answered = once(upload, "response");
+
+    upload.write('{"messages":[{"topic":"chat",');
+    await changeToken();
+    upload.end('"event":"said","payload":{}}]}');
+
+    const [response] = await answered;
+    expect(response.resume().statusCode).toBe(change === "stays valid" ? 202 : 401);
+  });
+
+  it("before it reads", async () => {
+    const limited = deferred();
+    const { port, headers, changeToken } = await setUp(() => limited.promise.then(() => undefined));
+    const answered = ask(port, "/api/history/chat", { headers });
+
+    await changeToken();
+    limited.resolve();
+
+    expect((await answered).status).toBe(change === "stays valid" ? 200 : 401);
+  });
 });
 
 it("a socket that refuses a shared token doesn't accept it again", async () => {

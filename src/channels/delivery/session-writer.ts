@@ -115,7 +115,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
 
   /** Adds frames to the queue. Everything passes through here. */
   #put(frames: Frame | Batch, key?: string): void {
-    if (this.#state !== "open" && (this.#state === "ended" || this.#state.close !== undefined)) return;
+    if (this.#isClosed) return;
     if (key !== undefined || this.#backlog !== undefined) {
       this.#addToBacklog(frames, key);
       return;
@@ -236,7 +236,7 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
       if (this.#state !== hold) return;
 
       this.catchUp();
-      if (frames === "drop") this.discard();
+      if (frames === "drop") this.#dropFrames();
       this.#state = "open";
 
       if (hold.close === undefined) this.#write();
@@ -360,6 +360,15 @@ export class SessionWriter<Channel extends FeedReader = FeedReader> {
   /** Drops the waiting frames: the connection is closed, or the client reads too slowly. */
   discard(): void {
     this.#state = "ended";
+    this.#dropFrames();
+  }
+
+  /** Whether it takes no more frames. */
+  get #isClosed(): boolean {
+    return typeof this.#state === "object" ? this.#state.close !== undefined : this.#state === "ended";
+  }
+
+  #dropFrames(): void {
     this.#backlog = undefined;
     this.#pending = undefined;
     this.#pendingBytes = 0;

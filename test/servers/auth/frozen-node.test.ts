@@ -4,7 +4,6 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { nextJson, openWire, sendJson } from "../../support/clients/wire-client.js";
 import { testFolder } from "../../support/fleet/secret-fleet.js";
 import { ask, freePort } from "../../support/http.js";
-import { lasting } from "../../support/lasting.js";
 import { fixture, simurgh, suspend } from "../../support/program.js";
 import { storesWithServers } from "../../support/stores/store-servers.js";
 import { until } from "../../support/wait.js";
@@ -39,7 +38,7 @@ async function expectSignOutHolds({ port, program }: Node, other: Node) {
   const [ada, omar] = [await join("ada"), await join("omar")];
 
   suspend(Number(program.child.pid));
-  await Promise.all([ask(other.port, "/sign-out?ada"), lasting(2_500)]);
+  await ask(other.port, "/sign-out?ada");
   for (const { client } of [ada, omar]) await sendJson(client, ["1", "2", "chat", "post", {}]);
   const refused = expect(openWire(port, ada.target)).rejects.toThrow("401");
   program.child.kill("SIGCONT");
