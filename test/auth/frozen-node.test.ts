@@ -255,7 +255,7 @@ it("a test's clock may leap after the endpoint has started", async () => {
   });
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  await endpoint.start();
+  await endpoint.listen({ port: 0, host: "127.0.0.1" });
   const chat = (await connect(endpoint, { params: { token: tokenOf("ada") } })).channel("chat");
 
   vi.setSystemTime(Date.now() + 60_000);
