@@ -2,14 +2,10 @@ import type { Clock } from "../shared/clock.js";
 import type { Logger } from "../shared/logger.js";
 import { PauseDetector } from "../shared/pause-detector.js";
 
-/** A node that hasn't called `notice` for this long was frozen. */
+/** A node whose timers haven't run for this long was frozen, or too busy to read its links. */
 export const FROZEN_MS = 1_000;
 
-/** How often an idle node calls `notice`. */
-export const NOTICE_PERIOD_MS = FROZEN_MS / 2;
-
-/** A node that keeps freezing serves its clients after this many attempts to catch up. */
-const ATTEMPTS_MAX = 3;
+export const TICK_MS = FROZEN_MS / 2;
 
 /** A connection with a token. */
 export interface Suspendable {
@@ -23,8 +19,8 @@ interface FreezeContext {
   /** Whether the node can miss revocations. */
   isOn(): boolean;
   connections(): Iterable<Suspendable>;
-  /** Resolves when the node has learned what was revoked until the call, or has waited long enough. Never rejects. */
-  catchUp(frozenMs: number): Promise<void>;
+  /** Resolves when the node has learned what was revoked until the call, or with false when its store has failed. Never rejects. */
+  catchUp(frozenMs: number): Promise<boolean>;
 }
 
 /**
@@ -33,24 +29,33 @@ interface FreezeContext {
  */
 export class FreezeWatch {
   readonly #context: FreezeContext;
+  /** On the wall clock, because the monotonic one stands still while the machine is suspended. */
   readonly #pauses = new PauseDetector();
   /** Set while the node catches up. */
   #waking: { readonly resumes: (() => void)[]; readonly done: Promise<void> } | undefined = undefined;
-  /** How long the node was frozen since its latest attempt began. */
+  /** How long the node was frozen since it last began to catch up. */
   #missedMs = 0;
 
   constructor(context: FreezeContext) {
     this.#context = context;
   }
 
-  /** MUST be called regularly, and before the node handles or sends a message. Those can come before the overdue timers. */
+  /** MUST be called every `TICK_MS`. */
+  readonly tick = (): void => {
+    this.notice();
+    this.#pauses.tick(this.#context.clock.now(), FROZEN_MS);
+  };
+
+  /** MUST be called before the node handles or sends a message, which can come before the overdue tick. */
   readonly notice = (): void => {
     const { isOn, clock, logger, connections } = this.#context;
     if (!isOn()) return;
 
-    // The wall clock, because the monotonic one stands still while the machine is suspended.
-    const frozenMs = this.#pauses.tick(clock.now(), FROZEN_MS);
+    const nowMs = clock.now();
+    const frozenMs = this.#pauses.check(nowMs, FROZEN_MS);
     if (frozenMs > 0) {
+      // The next freeze counts from here.
+      this.#pauses.tick(nowMs, FROZEN_MS);
       this.#missedMs += frozenMs;
       logger.info("node was frozen, so clients with tokens wait until it has the revocations", {
         frozenMs: Math.round(frozenMs),
@@ -77,14 +82,16 @@ export class FreezeWatch {
     // Not in the middle of a write.
     await undefined;
 
-    for (let attempt = 0; attempt < ATTEMPTS_MAX && this.#missedMs > 0; attempt++) {
+    // Only another freeze repeats this. A node goes on serving through an outage of its store, so that ends it.
+    let hasStore = true;
+    while (hasStore && this.#missedMs > 0) {
       const missedMs = this.#missedMs;
       this.#missedMs = 0;
-      await this.#context.catchUp(missedMs);
+      hasStore = await this.#context.catchUp(missedMs);
       this.notice();
     }
-
     this.#missedMs = 0;
+
     // All at once, so that the next freeze finds no connection suspended.
     for (const resume of resumes) resume();
     this.#waking = undefined;

@@ -37,7 +37,7 @@ export class PeerGaps implements Subscriber {
   readonly #ownGaps: () => Gaps | undefined;
   /** `atMs`: when the node was last heard, or lost. Monotonic. */
   readonly #byNode = new Map<string, { readonly gaps: Gaps | undefined; atMs: number }>();
-  /** The revoked names that a socket's `user` function has returned for a token with another subject. Not stored, so that a fix ends it. */
+  /** The revoked names that a socket's `user` function has returned for a token with another subject. Not stored, so a deploy ends it. */
   readonly #otherSubjects = new Set<string>();
   readonly #untold = new Set<string>();
   #state: "idle" | "started" | "stopped" = "idle";
@@ -116,7 +116,7 @@ export class PeerGaps implements Subscriber {
 
   tellOtherSubject(user: string): void {
     this.#addOtherSubject(user);
-    if (this.#untold.size < OTHER_SUBJECTS.toldMax) this.#untold.add(user);
+    if (this.#state === "started") this.#untold.add(user);
     this.tell();
   }
 
@@ -163,10 +163,18 @@ export class PeerGaps implements Subscriber {
   #send(wantsAnswer: boolean): void {
     if (this.#state !== "started") return;
 
-    const otherSubjects = this.#untold.size > 0 ? [...this.#untold] : undefined;
+    const untold = [...this.#untold];
     this.#untold.clear();
 
-    const notice: Notice = { node: this.#pubsub.nodeName, gaps: this.#ownGaps(), wantsAnswer, otherSubjects };
-    this.#pubsub.sendToOthers(TOPIC, "gaps", notice);
+    do {
+      const otherSubjects = untold.length > 0 ? untold.splice(0, OTHER_SUBJECTS.toldMax) : undefined;
+      const notice: Notice = {
+        node: this.#pubsub.nodeName,
+        gaps: this.#ownGaps(),
+        wantsAnswer,
+        otherSubjects,
+      };
+      this.#pubsub.sendToOthers(TOPIC, "gaps", notice);
+    } while (untold.length > 0);
   }
 }

@@ -30,8 +30,8 @@ export interface HoldingSession {
 }
 
 /**
- * The frames that a session can't handle yet. Three things hold them: a join that waits, a large frame that waits for the pacer, and a
- * channel that works off a burst of actions. When the last holder lets go, the frames are handled in order.
+ * The frames that a session can't handle yet. Four things hold them: a join that waits, a large frame that waits for the pacer, a channel
+ * that works off a burst of actions, and a node that wakes from a freeze. When the last holder lets go, the frames are handled in order.
  */
 export class HeldFrames {
   /** Approximate size in characters or bytes. */

@@ -29,18 +29,22 @@ import { deferred, until } from "../support/wait.js";
 
 const tokenOf = (sub: string) => jsonToken({ sub, jti: sub, iat: Date.now() / 1_000 - 60 });
 
+const leap = (byMs = 5_000) => void vi.setSystemTime(Date.now() + byMs);
+
 /** Two nodes in this process. The first one is cut off from the engine and the store, and then sees time leap. */
 async function setUp(place: "the store" | "another node") {
   speedUpTime(5);
 
   const cluster = new FakeCluster(new FakeClock(), { latencyMs: 0 });
   const records = await memoryStore().rooms({ clock: new FakeClock(), logger: silentLogger, logMs: 1_000 });
-  const control = { beforeRequest: (): unknown => undefined };
+  const control = { beforeRequest: (): unknown => undefined, afterRequest: (): unknown => undefined };
 
-  function storeOf(beforeRequest: () => unknown): Store {
+  function storeOf(hooks: Partial<typeof control>): Store {
     const send = async <Result>(request: () => Promise<Result>) => {
-      await beforeRequest();
-      return request();
+      await hooks.beforeRequest?.();
+      const result = await request();
+      await hooks.afterRequest?.();
+      return result;
     };
     const connection: RoomStore = {
       identity: "own",
@@ -58,6 +62,7 @@ async function setUp(place: "the store" | "another node") {
   const done: string[] = [];
   const chat = channel<Record<string, object>, { name: string }>()
     .join((ch) => void done.push(`${ch.assigns.name} joins ${ch.topic}`))
+    .on("work", () => leap(400))
     .on("post", (ch) => ({ count: done.push(`${ch.assigns.name} posts`) }));
   const users = socket({
     auth: { verifier: jsonVerifier, param: "token" },
@@ -87,14 +92,8 @@ async function setUp(place: "the store" | "another node") {
     return { endpoint: endpoint as Endpoint, ...(await endpoint.listen({ port: 0, host: "127.0.0.1" })) };
   }
 
-  const frozen = await start(
-    "frozen@test",
-    storeOf(() => control.beforeRequest()),
-  );
-  const other = await start(
-    "other@test",
-    storeOf(() => undefined),
-  );
+  const frozen = await start("frozen@test", storeOf(control));
+  const other = await start("other@test", storeOf({}));
 
   async function connect(sub: string, transport: string) {
     const open = transport === "websocket" ? openWire : openLongPoll;
@@ -104,28 +103,26 @@ async function setUp(place: "the store" | "another node") {
     return client;
   }
 
-  const leap = () => vi.setSystemTime(Date.now() + 5_000);
-
   return {
     ...frozen,
     done,
     control,
     connect,
-    leap,
+    leap: () => leap(),
     async join(sub: string, transport: string) {
       const client = await connect(sub, transport);
       await sendJson(client, ["1", "1", "chat:1", "phx_join", {}]);
       await nextJson(client);
       return client;
     },
-    async revokeDuringFreeze(tokenId: string) {
+    async revokeDuringFreeze(tokenId: string, frozenMs?: number) {
       cluster.cutOff(["frozen@test"], false);
       const woken = deferred();
       control.beforeRequest = () => woken.promise.then(() => lasting(20));
       await other.endpoint.revokeAndWait({ tokenId });
 
       done.length = 0;
-      leap();
+      leap(frozenMs);
       woken.resolve();
       if (place === "another node") void lasting(20).then(() => cluster.heal());
     },
@@ -231,15 +228,50 @@ it.each([
   expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
 });
 
-it("a node that freezes during every read of its store goes on serving", async () => {
+it("a node that keeps freezing goes on serving through an outage of its store", async () => {
   const node = await setUp("the store");
   const omar = await node.join("omar", "websocket");
 
-  node.control.beforeRequest = () => lasting(1).then(node.leap);
+  node.control.beforeRequest = () =>
+    lasting(1)
+      .then(node.leap)
+      .then(() => Promise.reject(new Error("away")));
   node.leap();
   await sendJson(omar, ["1", "2", "chat:1", "post", {}]);
 
   expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
+  // Both nodes see the leaps, and the other one would catch up without end.
+  node.control.beforeRequest = () => undefined;
+});
+
+it.each([1, 2, 3, 6])("a sign-out holds during the freeze after %i others", async (count) => {
+  const node = await setUp("the store");
+  const ada = await node.join("ada", "websocket");
+
+  let left = count;
+  node.control.afterRequest = async () => {
+    if (--left > 0) return node.leap();
+
+    node.control.afterRequest = () => undefined;
+    await node.revokeDuringFreeze("ada");
+    await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
+  };
+  node.leap();
+
+  await until(() => ada.closing, "the connection is closed");
+  expect(node.done).toEqual([]);
+});
+
+it("a sign-out holds on a node whose handlers add up to a freeze", async () => {
+  const node = await setUp("the store");
+  const [ada, omar] = [await node.join("ada", "websocket"), await node.join("omar", "websocket")];
+
+  await node.revokeDuringFreeze("ada", 0);
+  for (let count = 0; count < 6; count++) await sendJson(omar, ["1", "2", "chat:1", "work", {}]);
+  await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
+
+  await until(() => ada.closing, "the connection is closed");
+  expect(node.done).toEqual([]);
 });
 
 it("a test's clock may leap after the endpoint has started", async () => {

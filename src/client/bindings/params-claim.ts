@@ -126,7 +126,7 @@ export class ParamsClaim {
   /** Decides for a component that has been handed the join. Its params may have followed a page change since it has agreed. */
   decideAsHeir(): Verdict {
     const { topic, visibility } = this.#lease;
-    return this.#record(this.#fitsJoin || isPinned(topic) || visibility.mayBeLeaving ? "share" : "replace");
+    return this.#record(this.#fitsJoin || isPinned(topic) || visibility.missesOutro ? "share" : "replace");
   }
 
   #record(verdict: Verdict): Verdict {
@@ -164,7 +164,7 @@ export class ParamsClaim {
     // A plain channel with the same params as a component has left no source of its own.
     if (ownerLease && isPinned(topic)) return undefined;
 
-    return ownerLease?.visibility.mayBeLeaving ? JSON.parse(key) : read(topic.params.source.make);
+    return ownerLease?.visibility.missesOutro ? JSON.parse(key) : read(topic.params.source.make);
   }
 
   /** The given params, if `rejoin` has overridden some. */

@@ -14,7 +14,7 @@ export class Visibility {
   /** Whose page it was when it left the screen. */
   lastOwner: Owner | undefined;
   /** As in Svelte, which doesn't tell when an outro begins. The component's params may then be those of the next page. */
-  mayBeLeaving = false;
+  missesOutro = false;
 
   /** As in React, which reveals a component in the turn of its mount, and subscribes in a later one. */
   readonly subscribesLater: boolean;

@@ -48,7 +48,7 @@ export function useChannel<App, Topic extends TopicOf<ChannelsOf<App>>>(
   const createBinding = bindingsByTopic(client, () => params, options, untrack);
   const bindingOf = (name: string | null | undefined): UntypedChannelBinding => {
     const binding = createBinding(name);
-    if (binding.lease) binding.lease.visibility.mayBeLeaving = true;
+    if (binding.lease) binding.lease.visibility.missesOutro = true;
     return binding;
   };
   const topics = toReadable(topic);
