@@ -7,6 +7,12 @@ export const FROZEN_MS = 1_000;
 
 export const TICK_MS = FROZEN_MS / 2;
 
+/** After a shorter freeze, the links are still open, so the revocations are only as late as any other message. */
+const LONG_FREEZE_MS = 5_000;
+
+/** A node that keeps freezing briefly is overloaded. It serves its clients after this many attempts to catch up. */
+const ATTEMPTS_MAX = 2;
+
 /** A connection with a token. */
 export interface Suspendable {
   /** Holds what the client sends and receives. The returned function checks its token, and continues. Neither may throw. */
@@ -31,8 +37,10 @@ export class FreezeWatch {
   readonly #context: FreezeContext;
   /** On the wall clock, because the monotonic one stands still while the machine is suspended. */
   readonly #pauses = new PauseDetector();
+  /** What has waited longest comes first. */
+  readonly #resumes = new Map<Suspendable, () => void>();
   /** Set while the node catches up. */
-  #waking: { readonly resumes: (() => void)[]; readonly done: Promise<void> } | undefined = undefined;
+  #waking: Promise<void> | undefined = undefined;
   /** How long the node was frozen since it last began to catch up. */
   #missedMs = 0;
 
@@ -53,47 +61,66 @@ export class FreezeWatch {
 
     const nowMs = clock.now();
     const frozenMs = this.#pauses.check(nowMs, FROZEN_MS);
-    if (frozenMs > 0) {
-      // The next freeze counts from here.
-      this.#pauses.tick(nowMs, FROZEN_MS);
-      this.#missedMs += frozenMs;
-      logger.info("node was frozen, so clients with tokens wait until it has the revocations", {
-        frozenMs: Math.round(frozenMs),
-      });
-    }
-    if (this.#missedMs === 0 || this.#waking !== undefined) return;
+    if (frozenMs === 0) return;
 
-    const resumes = [...connections()].map((connection) => connection.suspend());
-    this.#waking = { resumes, done: this.#wake(resumes) };
+    // The next freeze counts from here.
+    this.#pauses.tick(nowMs, FROZEN_MS);
+    this.#missedMs += frozenMs;
+    if (this.#waking !== undefined) return;
+
+    this.#waking = this.#wake();
+    for (const connection of connections()) this.add(connection);
+    logger.info("node was frozen, so clients with tokens wait until it has the revocations", {
+      frozenMs: Math.round(frozenMs),
+    });
   };
 
   /** Undefined if the node is up to date. */
   whenCaughtUp(): Promise<void> | undefined {
     this.notice();
-    return this.#waking?.done;
+    return this.#waking;
   }
 
   /** For a new connection, whose token may have been checked before the freeze. */
   add(connection: Suspendable): void {
-    this.#waking?.resumes.push(connection.suspend());
+    if (this.#waking !== undefined && !this.#resumes.has(connection))
+      this.#resumes.set(connection, connection.suspend());
   }
 
-  async #wake(resumes: readonly (() => void)[]): Promise<void> {
+  async #wake(): Promise<void> {
     // Not in the middle of a write.
     await undefined;
-
-    // Only another freeze repeats this. A node goes on serving through an outage of its store, so that ends it.
-    let hasStore = true;
-    while (hasStore && this.#missedMs > 0) {
-      const missedMs = this.#missedMs;
-      this.#missedMs = 0;
-      hasStore = await this.#context.catchUp(missedMs);
-      this.notice();
-    }
+    await this.#catchUp();
     this.#missedMs = 0;
-
-    // All at once, so that the next freeze finds no connection suspended.
-    for (const resume of resumes) resume();
     this.#waking = undefined;
+
+    for (const [connection, resume] of this.#resumes) {
+      this.#resumes.delete(connection);
+      resume();
+
+      // The messages that have waited can add up to another freeze.
+      this.notice();
+      if (this.#waking !== undefined) return;
+    }
+  }
+
+  async #catchUp(): Promise<void> {
+    for (let attempts = 0; this.#missedMs > 0; attempts++) {
+      const missedMs = this.#missedMs;
+      if (attempts >= ATTEMPTS_MAX && missedMs < LONG_FREEZE_MS) {
+        this.#context.logger.warn("node is overloaded, so sign-outs reach its clients late", {
+          lateMs: Math.round(missedMs),
+          fix: "add nodes, or move long work off the event loop",
+        });
+        return;
+      }
+
+      this.#missedMs = 0;
+      const hasStore = await this.#context.catchUp(missedMs);
+      this.notice();
+
+      // A node goes on serving through an outage of its store, which the log has.
+      if (!hasStore) return;
+    }
   }
 }

@@ -13,6 +13,7 @@ import {
 import { silentLogger } from "../../src/system/logger.js";
 import { connect } from "../../src/testing/index.js";
 import { jsonToken, jsonVerifier } from "../support/auth/json-tokens.js";
+import { MemoryLogger } from "../support/channels/node.js";
 import {
   nextJson,
   openLongPoll,
@@ -29,7 +30,7 @@ import { deferred, until } from "../support/wait.js";
 
 const tokenOf = (sub: string) => jsonToken({ sub, jti: sub, iat: Date.now() / 1_000 - 60 });
 
-const leap = (byMs = 5_000) => void vi.setSystemTime(Date.now() + byMs);
+const leap = (byMs = 6_000) => void vi.setSystemTime(Date.now() + byMs);
 
 /** Two nodes in this process. The first one is cut off from the engine and the store, and then sees time leap. */
 async function setUp(place: "the store" | "another node") {
@@ -74,6 +75,7 @@ async function setUp(place: "the store" | "another node") {
   }).channel("chat:*", chat);
 
   async function start(name: string, store: Store) {
+    const logger = new MemoryLogger();
     const endpoint = createEndpoint({
       name,
       pubsub: cluster.createAdapter(),
@@ -86,10 +88,14 @@ async function setUp(place: "the store" | "another node") {
         },
       },
       secretKeyBase: "a secret that all nodes share",
-      logger: false,
+      logger,
     });
     onTestFinished(() => endpoint.stop());
-    return { endpoint: endpoint as Endpoint, ...(await endpoint.listen({ port: 0, host: "127.0.0.1" })) };
+    return {
+      logger,
+      endpoint: endpoint as Endpoint,
+      ...(await endpoint.listen({ port: 0, host: "127.0.0.1" })),
+    };
   }
 
   const frozen = await start("frozen@test", storeOf(control));
@@ -242,6 +248,37 @@ it("a node that keeps freezing goes on serving through an outage of its store", 
   expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
   // Both nodes see the leaps, and the other one would catch up without end.
   node.control.beforeRequest = () => undefined;
+});
+
+it("an overloaded node goes on serving, and says that sign-outs are late", async () => {
+  const node = await setUp("the store");
+  const omar = await node.join("omar", "websocket");
+
+  node.control.beforeRequest = () => leap(2_000);
+  node.leap();
+  await sendJson(omar, ["1", "2", "chat:1", "post", {}]);
+
+  expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
+  expect(node.logger.at("warn")).toContain("node is overloaded, so sign-outs reach its clients late");
+  await node.endpoint.stop();
+});
+
+it("a sign-out holds while the node works off the pushes that have waited", async () => {
+  const node = await setUp("the store");
+  const [omar, ada] = [await node.join("omar", "websocket"), await node.join("ada", "websocket")];
+
+  // The node's read of the store doesn't have the sign-out yet.
+  node.control.afterRequest = async () => {
+    node.control.afterRequest = () => undefined;
+    await node.revokeDuringFreeze("ada", 0);
+    for (let count = 0; count < 6; count++) await sendJson(omar, ["1", "2", "chat:1", "work", {}]);
+    await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
+    await lasting(20);
+  };
+  node.leap();
+
+  await until(() => ada.closing, "the connection is closed");
+  expect(node.done).toEqual([]);
 });
 
 it.each([1, 2, 3, 6])("a sign-out holds during the freeze after %i others", async (count) => {
