@@ -10,8 +10,8 @@ export const TICK_MS = FROZEN_MS / 2;
 /** After a shorter freeze, the links are still open, so the revocations are only as late as any other message. */
 const LONG_FREEZE_MS = 5_000;
 
-/** A node that keeps freezing briefly is overloaded. It serves its clients after this many attempts to catch up. */
-const ATTEMPTS_MAX = 2;
+/** A node that keeps freezing is overloaded. It serves its clients after this many attempts to catch up. */
+const ATTEMPTS_MAX = { afterShortFreeze: 2, afterLongFreeze: 4 };
 
 /** A connection with a token. */
 export interface Suspendable {
@@ -78,7 +78,8 @@ export class FreezeWatch {
   /** Undefined if the node is up to date. */
   whenCaughtUp(): Promise<void> | undefined {
     this.notice();
-    return this.#waking;
+    // Resuming the connections can be another freeze. On an overloaded node, those would never end.
+    return this.#waking?.then(() => this.#waking);
   }
 
   /** For a new connection, whose token may have been checked before the freeze. */
@@ -107,7 +108,9 @@ export class FreezeWatch {
   async #catchUp(): Promise<void> {
     for (let attempts = 0; this.#missedMs > 0; attempts++) {
       const missedMs = this.#missedMs;
-      if (attempts >= ATTEMPTS_MAX && missedMs < LONG_FREEZE_MS) {
+      const attemptsMax =
+        missedMs < LONG_FREEZE_MS ? ATTEMPTS_MAX.afterShortFreeze : ATTEMPTS_MAX.afterLongFreeze;
+      if (attempts >= attemptsMax) {
         this.#context.logger.warn("node is overloaded, so sign-outs reach its clients late", {
           lateMs: Math.round(missedMs),
           fix: "add nodes, or move long work off the event loop",

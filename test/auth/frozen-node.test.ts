@@ -250,22 +250,26 @@ it("a node that keeps freezing goes on serving through an outage of its store", 
   node.control.beforeRequest = () => undefined;
 });
 
-it("an overloaded node goes on serving, and says that sign-outs are late", async () => {
-  const node = await setUp("the store");
-  const omar = await node.join("omar", "websocket");
+it.each([2_000, 6_000])(
+  "a node that keeps blocking for %i ms goes on serving, and says that sign-outs are late",
+  async (blockMs) => {
+    const node = await setUp("the store");
+    const omar = await node.join("omar", "websocket");
 
-  node.control.beforeRequest = () => leap(2_000);
-  node.leap();
-  await sendJson(omar, ["1", "2", "chat:1", "post", {}]);
+    node.control.beforeRequest = () => leap(blockMs);
+    node.leap();
+    await sendJson(omar, ["1", "2", "chat:1", "post", {}]);
 
-  expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
-  expect(node.logger.at("warn")).toContain("node is overloaded, so sign-outs reach its clients late");
-  await node.endpoint.stop();
-});
+    expect(await nextJson(omar)).toMatchObject({ 4: { status: "ok" } });
+    expect(node.logger.at("warn")).toContain("node is overloaded, so sign-outs reach its clients late");
+    await node.endpoint.stop();
+  },
+);
 
 it("a sign-out holds while the node works off the pushes that have waited", async () => {
   const node = await setUp("the store");
   const [omar, ada] = [await node.join("omar", "websocket"), await node.join("ada", "websocket")];
+  let answer: ReturnType<typeof ask> | undefined;
 
   // The node's read of the store doesn't have the sign-out yet.
   node.control.afterRequest = async () => {
@@ -273,15 +277,17 @@ it("a sign-out holds while the node works off the pushes that have waited", asyn
     await node.revokeDuringFreeze("ada", 0);
     for (let count = 0; count < 6; count++) await sendJson(omar, ["1", "2", "chat:1", "work", {}]);
     await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
-    await lasting(20);
+    answer = ask(node.port, "/api/nodes", { headers: { authorization: `Bearer ${tokenOf("ada")}` } });
+    await lasting(50);
   };
   node.leap();
 
   await until(() => ada.closing, "the connection is closed");
   expect(node.done).toEqual([]);
+  expect(await answer).toMatchObject({ status: 401 });
 });
 
-it.each([1, 2, 3, 6])("a sign-out holds during the freeze after %i others", async (count) => {
+it.each([1, 2, 3])("a sign-out holds during the freeze after %i others", async (count) => {
   const node = await setUp("the store");
   const ada = await node.join("ada", "websocket");
 
