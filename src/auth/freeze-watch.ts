@@ -78,7 +78,7 @@ export class FreezeWatch {
   /** Undefined if the node is up to date. */
   whenCaughtUp(): Promise<void> | undefined {
     this.notice();
-    // Resuming the connections can be another freeze. On an overloaded node, those would never end.
+    // Resuming the connections can cause another freeze. This waits for only one more, because an overloaded node may never stop freezing.
     return this.#waking?.then(() => this.#waking);
   }
 
@@ -122,8 +122,8 @@ export class FreezeWatch {
       const hasStore = await this.#context.catchUp(missedMs);
       this.notice();
 
-      // A node goes on serving through an outage of its store, which the log has.
-      if (!hasStore) return;
+      // A node goes on serving through an outage of its store, which the log has. But a long freeze also makes a read time out.
+      if (!hasStore && this.#missedMs < LONG_FREEZE_MS) return;
     }
   }
 }

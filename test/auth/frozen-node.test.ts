@@ -305,6 +305,22 @@ it.each([1, 2, 3])("a sign-out holds during the freeze after %i others", async (
   expect(node.done).toEqual([]);
 });
 
+it("a sign-out holds during a freeze that outlasts the limit of the store's read", async () => {
+  const node = await setUp("the store");
+  const ada = await node.join("ada", "websocket");
+
+  node.control.afterRequest = async () => {
+    node.control.afterRequest = () => undefined;
+    await node.revokeDuringFreeze("ada");
+    await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
+    await vi.advanceTimersByTimeAsync(3_200);
+  };
+  node.leap();
+
+  await until(() => ada.closing, "the connection is closed");
+  expect(node.done).toEqual([]);
+});
+
 it("a sign-out holds on a node whose handlers add up to a freeze", async () => {
   const node = await setUp("the store");
   const [ada, omar] = [await node.join("ada", "websocket"), await node.join("omar", "websocket")];
