@@ -64,7 +64,7 @@ export function admitHandshake(mount: Mount, handshake: Handshake): MaybePromise
     const release = (): void => {
       handshakes.release();
       // The transport opens the session in this turn.
-      if (watch !== undefined) setImmediate(() => mount.disconnects.unwatch(watch));
+      if (watch !== undefined) mount.disconnects.unwatchAfterTurn(watch);
     };
 
     let decision: MaybePromise<ConnectDecision>;

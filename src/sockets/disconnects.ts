@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers";
 import type { Broadcast } from "../channels/delivery/broadcast.js";
 import type { DisconnectWatcher, PubSub, Subscriber } from "../channels/delivery/pubsub.js";
 
@@ -84,6 +85,11 @@ export class Disconnects implements DisconnectWatcher, Subscriber {
     if (latest === undefined) return 0;
 
     return latest.sender === except ? latest.otherTime : latest.time;
+  }
+
+  /** A closure of the caller would keep its handshake in memory until then. */
+  unwatchAfterTurn(watch: number): void {
+    setImmediate(() => this.unwatch(watch));
   }
 
   unwatch(watch: number): void {

@@ -29,7 +29,7 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
   const hostsOf = (some: readonly HostNode[]) => some.map(({ host }) => host);
 
   beforeAll(async () => {
-    cluster = new HostCluster(await HostNetwork.open(7), "gossip");
+    cluster = new HostCluster(await HostNetwork.open(8), "gossip");
   });
   afterAll(() => cluster?.close());
 
@@ -158,11 +158,12 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
   });
 
   test("refuses a node with another secret, and logs it once on each node", async () => {
-    cluster.chronicle.chapter("h6 has another secret");
+    // Not on h6, where the others may still look for the node that was killed.
+    cluster.chronicle.chapter("h8 has another secret");
     const beganMs = Date.now();
     const address = `${node(1).host.address}:${meshPort}`;
     const other = cluster.start(
-      cluster.network.host(6),
+      cluster.network.host(8),
       [...gossip, "--peers", address],
       "another secret, long enough",
     );
@@ -172,17 +173,17 @@ describe.skipIf(hosts.missing)("a mesh of five hosts with gossip", () => {
         const refused = rest.every(({ stats }) => (stats.discovery_gossip_packets_refused ?? 0) > 1);
         return refused && (first?.stats.refused_secret ?? 0) > 1;
       },
-      "h6 has tried twice",
+      "h8 has tried twice",
       40_000,
     );
     expect(cluster.lines(nodes, beganMs, "mesh link refused")).toEqual([
       expect.stringMatching(
-        /^h1: .*remote=10\.77\.0\.6.* reason="the secret is wrong or missing" refused_by="this node"/,
+        /^h1: .*remote=10\.77\.0\.8.* reason="the secret is wrong or missing" refused_by="this node"/,
       ),
     ]);
     expect(cluster.lines(nodes, beganMs, "gossip packet refused")).toEqual(
       nodes.map(({ label }) =>
-        expect.stringMatching(new RegExp(`^${label}: .*from=10\\.77\\.0\\.6 reason=`)),
+        expect.stringMatching(new RegExp(`^${label}: .*from=10\\.77\\.0\\.8 reason=`)),
       ),
     );
     expect(cluster.lines(nodes, beganMs, "mesh node")).toEqual([]);
