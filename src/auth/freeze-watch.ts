@@ -25,8 +25,8 @@ interface FreezeContext {
   /** Whether the node can miss revocations. */
   isOn(): boolean;
   connections(): Iterable<Suspendable>;
-  /** Resolves when the node has learned what was revoked until the call, or with false when its store has failed. Never rejects. */
-  catchUp(frozenMs: number): Promise<boolean>;
+  /** Resolves when the node has learned what was revoked until the call, or has waited long enough for its store. Never rejects. */
+  catchUp(frozenMs: number): Promise<void>;
 }
 
 /**
@@ -119,11 +119,8 @@ export class FreezeWatch {
       }
 
       this.#missedMs = 0;
-      const hasStore = await this.#context.catchUp(missedMs);
+      await this.#context.catchUp(missedMs);
       this.notice();
-
-      // A node goes on serving through an outage of its store, which the log has. But a long freeze also makes a read time out.
-      if (!hasStore && this.#missedMs < LONG_FREEZE_MS) return;
     }
   }
 }

@@ -111,20 +111,19 @@ export class StoredRevocations implements RevocationStorage, Subscriber {
     if (!isInTime) this.#failed(`no answer within ${START_MS} ms`);
   }
 
-  async reload(): Promise<boolean> {
+  async reload(): Promise<void> {
     const { clock } = this.#context;
     const sinceMs = clock.monotonic();
 
     for (let leftMs = START_MS; leftMs > 0; leftMs = sinceMs + START_MS - clock.monotonic()) {
       this.#mustLoad = true;
       await settlesWithin(clock, leftMs, this.#sync());
-      if (this.#completeAsOfMs >= sinceMs) return true;
+      if (this.#completeAsOfMs >= sinceMs) return;
 
       await pause(clock, RELOAD_GAP_MS);
     }
 
     this.#failed(this.#failure ?? `no answer within ${START_MS} ms`);
-    return false;
   }
 
   /** A command has added revocations to the store. */

@@ -305,21 +305,24 @@ it.each([1, 2, 3])("a sign-out holds during the freeze after %i others", async (
   expect(node.done).toEqual([]);
 });
 
-it("a sign-out holds during a freeze that outlasts the limit of the store's read", async () => {
-  const node = await setUp("the store");
-  const ada = await node.join("ada", "websocket");
+it.each([3_500, 6_000])(
+  "a sign-out holds during a freeze of %i ms, in which the store's read times out",
+  async (frozenMs) => {
+    const node = await setUp("the store");
+    const ada = await node.join("ada", "websocket");
 
-  node.control.afterRequest = async () => {
-    node.control.afterRequest = () => undefined;
-    await node.revokeDuringFreeze("ada");
-    await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
-    await vi.advanceTimersByTimeAsync(3_200);
-  };
-  node.leap();
+    node.control.afterRequest = async () => {
+      node.control.afterRequest = () => undefined;
+      await node.revokeDuringFreeze("ada", frozenMs);
+      await sendJson(ada, ["1", "2", "chat:1", "post", {}]);
+      await vi.advanceTimersByTimeAsync(3_200);
+    };
+    node.leap();
 
-  await until(() => ada.closing, "the connection is closed");
-  expect(node.done).toEqual([]);
-});
+    await until(() => ada.closing, "the connection is closed");
+    expect(node.done).toEqual([]);
+  },
+);
 
 it("a sign-out holds on a node whose handlers add up to a freeze", async () => {
   const node = await setUp("the store");
